@@ -11,7 +11,7 @@ use crate::checkers::findings::{Findings, STALE, Violation};
 use crate::checkers::part::Part;
 use crate::function::{Argument, Function, Functions, Role, Shape};
 use crate::history::{Call, Operation};
-use crate::options::{CheckOptions, StaleReads};
+use crate::options::{CheckOptions, Rules, StaleReads};
 use crate::order::Moment;
 use crate::value::Value;
 use crate::verdict::AnomalyKind;
@@ -180,13 +180,16 @@ impl Read {
     }
 
     /// Reports the amount by which this sum is too low or too high.
-    fn report_amount(&self, part: &Part, findings: &mut Findings) {
+    fn report_amount(&self, part: &Part, rules: Rules, findings: &mut Findings) {
         let (violation, amount, fate) = if self.shortfall() > 0 {
             (TOO_LOW, self.shortfall(), "is missing")
         } else {
             (TOO_HIGH, self.sum - self.most, "is one too many")
         };
-        let suspect = self.suspect(part);
+        // If the opposite error is allowed, any add may be part of the difference.
+        let allows_opposite =
+            if self.shortfall() > 0 { rules.may_duplicate } else { rules.may_lose };
+        let suspect = if allows_opposite { None } else { self.suspect(part) };
         let mut example = format!("{}; a sum cannot tell which add {fate}", self.deviation());
         if let Some(Operation { call, .. }) = suspect.map(|add| &part.history[add]) {
             example += &format!(", but only {call} fits the difference");
@@ -257,12 +260,12 @@ fn check(part: &Part, options: &CheckOptions, findings: &mut Findings) {
     if let Some(worst) = reads.iter().max_by_key(|read| read.sum - read.most)
         && worst.sum > worst.most
     {
-        worst.report_amount(part, findings);
+        worst.report_amount(part, options.rules, findings);
     }
     let lost = reads.iter().filter(|read| finals.contains(&read.index) && read.shortfall() > 0);
     let lost = lost.max_by_key(|read| read.shortfall());
     if let Some(read) = lost {
-        read.report_amount(part, findings);
+        read.report_amount(part, options.rules, findings);
     }
     // A read is not stale for missing what was lost. Earlier final reads may be merely late.
     let explained = match lost {
