@@ -45,7 +45,8 @@ def producer() -> Producer:
     if not ABORT_EVERY:
         return Producer(settings)
     settings["transactional.id"] = os.environ["NAME"]
-    settings["transaction.timeout.ms"] = int(1000 * float(os.environ["TRANSACTION_TIMEOUT_S"]))
+    transaction_timeout_s = float(os.environ.get("TRANSACTION_TIMEOUT_S", "60"))
+    settings["transaction.timeout.ms"] = int(1000 * transaction_timeout_s)
     transactional = Producer(settings)
     try:
         transactional.init_transactions(TIMEOUT_S)
@@ -77,7 +78,7 @@ def send(partition: int, value: int) -> Record | None:
         return produce(partition, value)
     producer().begin_transaction()
     sent = produce(partition, value)
-    time.sleep(float(os.environ["COMMIT_DELAY_S"]))
+    time.sleep(float(os.environ.get("COMMIT_DELAY_S", "0")))
     if value % ABORT_EVERY == 0:
         producer().abort_transaction(TIMEOUT_S)
         raise Fail("the transaction was aborted")
