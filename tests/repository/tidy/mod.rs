@@ -350,6 +350,7 @@ fn every_file_has_a_header() {
 #[test]
 fn every_file_of_tests_is_run() {
     let crates = [
+        "tests/backends/",
         "tests/clusters/tokio/",
         "tests/durable-crates/",
         "tests/embedded-stores/",
