@@ -125,3 +125,22 @@ fn a_crash_stops_a_thread_that_polls_the_clock() {
         .run()
         .assert_held();
 }
+
+#[test]
+#[expect(clippy::disallowed_types, reason = "the clocks of std are simulated")]
+fn a_loop_on_a_clock_of_std_ends_on_time_while_tasks_go_on() {
+    use std::time::{Instant, SystemTime};
+    async fn main() -> R {
+        let start = Instant::now();
+        while start.elapsed() < ms(50) {}
+        assert_eq!(start.elapsed().as_millis(), 50);
+        let deadline = SystemTime::now() + ms(100);
+        let thread = tokio::task::spawn_blocking(move || while SystemTime::now() < deadline {});
+        tokio::time::sleep(ms(90)).await;
+        assert!(!thread.is_finished());
+        thread.await?;
+        assert!((150..=151).contains(&start.elapsed().as_millis()), "{:?}", start.elapsed());
+        plain(false).await
+    }
+    with_both_globals(|system| store(system, main)).run().assert_held();
+}
