@@ -46,6 +46,11 @@ fn the_keys_in_the_schema_are_those_that_are_read() {
             // It is written only if it is not 0.
             settings["pause"]["reads_late"] = Value::Null;
         }
+        if fault.name == "connection-reset" {
+            // The keys of an abort are written only if they are given.
+            let abort = faults::Abort { after_ns: 0, closes: true };
+            settings = serde_json::to_value(faults::FaultSettings::aborting(abort)).unwrap();
+        }
         if fault.name == "heartbeat-loss" {
             // It is written only if it is given.
             settings["heartbeat-loss"]["port"] = Value::Null;
