@@ -119,7 +119,7 @@ fn an_eventual_counter_may_miss_any_add_until_its_last_reads() {
     assert_eq!(eventual(late), "valid + stale");
     assert_eq!(eventual("0 add 3; 0 add -2; 1 read nil = 3; 1 read nil = 1"), "valid + stale");
     assert_eq!(eventual("0 add 3; 1 read nil = -1; 1 read nil = 3"), "unexpected 1 [1]");
-    assert_eq!(eventual("0 add 3; 1 read nil = 4; 1 read nil = 3"), "duplicated 1 [0, 1]");
+    assert_eq!(eventual("0 add 3; 1 read nil = 4; 1 read nil = 3"), "duplicated 1 [1]");
     assert_eq!(eventual("0 add 3; 1 read nil = 3; 1 read nil = 0"), "lost 3 [0, 2]");
 }
 
