@@ -259,6 +259,10 @@ fn only_campaigns_and_sweeps_start_threads() {
             // The first writes to a process while it reads from it, the second watches a run.
             "harness/service/src/subprocess.rs",
             "harness/service/src/service.rs",
+            // It reads what the process of a run prints.
+            "harness/service/src/output.rs",
+            // It makes no run: it provokes the panics of tokio in a process of its own.
+            "harness/service/src/tokio_panics.rs",
             // The main thread of a host, which executes only while that of the run waits.
             "harness/interpose/src/linux/threads/main_thread.rs",
             // It makes no run: it gives up on the check of a file after `--timeout`.
