@@ -74,7 +74,7 @@ fn explore(version: Version) -> Explored {
 
 #[test]
 fn buggy_sells_a_seat_twice() {
-    assert_broken(&explore(Version::Buggy), "duplicate");
+    assert_broken(&explore(Version::Buggy), "got an id that another call got too");
 }
 
 #[test]

@@ -107,6 +107,7 @@ fn a_clock_that_the_test_has_calibrated_is_named() {
 
 /// Without fresh globals, the threads of a crashed process run on to their next wait.
 #[test]
+#[expect(clippy::disallowed_types, reason = "the clock is simulated")]
 fn a_crash_stops_a_thread_that_polls_the_clock() {
     async fn main() -> R {
         std::thread::spawn(|| {
