@@ -1,12 +1,16 @@
 //! Decides from control runs whether the state of a service lives in its test, and words the advice.
 
+use crate::globals::SHARED_NOTE;
 use crate::run::{ControlPlan, ControlResult, Survivor};
 use crate::subprocess::{Given, Wanted, Way};
 use aftermath_core::hosts::LossControl;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use std::sync::{Arc, Mutex, OnceLock};
 
-const SHARED_NOTE: &str = "acknowledged data survived the loss of every host with its disk. That is \
+const IN_GLOBALS_NOTE: &str = "this service keeps acknowledged data in a global, so its crashes \
+    proved nothing about durability: ";
+
+const MAY_BE_SHARED_NOTE: &str = "acknowledged data survived the loss of every host with its disk. That is \
     as intended if the globals that the test shares hold it, and hides every loss if a captured \
     value does";
 
@@ -16,6 +20,8 @@ pub(crate) struct Controls {
     known: Mutex<Vec<Known>>,
     /// Whether data has survived that may be in globals which the test shares on purpose.
     may_be_shared: AtomicBool,
+    /// Whether data has survived only because hosts share their globals.
+    is_in_globals: AtomicBool,
 }
 
 #[derive(Debug)]
@@ -49,33 +55,43 @@ impl Controls {
         reason.get_or_init(|| self.find(way, control)).clone()
     }
 
-    pub fn note(&self) -> Option<String> {
-        self.may_be_shared.load(Relaxed).then(|| SHARED_NOTE.to_string())
+    /// What the runs so far cannot have shown about state that hosts share.
+    pub fn note(&self, way: &Way) -> Option<String> {
+        if !way.shares_globals.load(Relaxed) {
+            return self.may_be_shared.load(Relaxed).then(|| MAY_BE_SHARED_NOTE.to_string());
+        }
+        let finding = if self.is_in_globals.load(Relaxed) { IN_GLOBALS_NOTE } else { "" };
+        Some(format!("{finding}{SHARED_NOTE}"))
     }
 
     fn find(&self, way: &Way, control: &LossControl) -> Option<String> {
         let run = |plan| way.run::<ControlResult>(Wanted::Control(plan), &control.request);
         let plan =
             ControlPlan { forbids_duplicates: control.forbids_duplicates, ..Default::default() };
-        let mut result = run(plan).ok()?;
-        result.survivor?;
+        let result = run(plan).ok()?;
+        let survivor = result.survivor?;
         if !result.messages.is_empty() {
             let varied = run(ControlPlan { varies_data: true, ..plan });
             if varied.is_ok_and(|varied| was_sent_again(&result, &varied)) {
                 return None;
             }
         }
-        if result.shares_on_purpose {
+        let shares_by_default = way.shares_globals.load(Relaxed);
+        if result.shares_on_purpose || shares_by_default {
             // Data that is in shared globals is lost once they are no longer shared.
             match run(ControlPlan { ignores_sharing: true, ..plan }) {
-                Ok(isolated) => result = isolated,
-                Err(_) => {
+                Ok(isolated) if isolated.survivor.is_none() => {
+                    self.is_in_globals.store(true, Relaxed);
+                    return None;
+                }
+                Err(_) if result.shares_on_purpose => {
                     self.may_be_shared.store(true, Relaxed);
                     return None;
                 }
+                Ok(_) | Err(_) => {}
             }
         }
-        Some(reason(result.survivor?, &result.hosts, way.shares_globals.load(Relaxed)))
+        Some(reason(survivor, &result.hosts, shares_by_default))
     }
 }
 

@@ -164,10 +164,7 @@ impl Hosts for Service {
     }
 
     fn note(&self) -> Option<String> {
-        if self.way.shares_globals.load(Relaxed) {
-            return Some(globals::SHARED_NOTE.to_string());
-        }
-        self.controls.note()
+        self.controls.note(&self.way)
     }
 
     fn capabilities(&self) -> Capabilities {

@@ -2,7 +2,7 @@
 
 use super::pair::{Check, assert_found, assert_not_accused, written_and_explored};
 use super::{call, ms, serve};
-use aftermath::Status::{Broken, Held, Inconclusive};
+use aftermath::Status::{Broken, Held};
 use aftermath::builder::{At, Fault, Workload};
 use aftermath::history::{Call, ClientError, Model, Value};
 use aftermath::{Results, Scenario, ServiceEntry, ServiceScenario, System, fs, service};
@@ -182,10 +182,10 @@ fn recovery_discards_the_log_because_of_a_torn_record(check: Check) {
 }
 written_and_explored!(recovery_discards_the_log_because_of_a_torn_record, gate);
 
-/// All hosts of a run share one address space, so a `static` survives every fault, which the
-/// control run notices. The same data in the process's own memory is found to be lost.
+/// All hosts of a run share one address space, so a `static` survives every fault. The quick start
+/// states this limit. The same data in the process's own memory is found to be lost.
 #[test]
-fn data_in_a_static_is_inconclusive_with_shared_globals_and_the_result_says_why() {
+fn data_in_a_static_survives_with_shared_globals_and_the_result_says_so() {
     static MEMORY: Mutex<String> = Mutex::new(String::new());
     let stores = stores(|system, is_local| {
         system.host("a", move |_| {
@@ -197,10 +197,7 @@ fn data_in_a_static_is_inconclusive_with_shared_globals_and_the_result_says_why(
         });
     });
     let results = stores.inject(Fault::machine_loss("a").lasting(ms(300)), ms(1_010)).run();
-    let [local, in_a_static] = results.records() else { panic!("there are two variants") };
-    assert!(local.status == Broken && local.counts.lost > 0, "{:?}", local.reasons);
-    assert_eq!(in_a_static.status, Inconclusive);
-    assert!(in_a_static.reasons[0].contains("lives in the test"), "{:?}", in_a_static.reasons);
+    assert_eq!(runs_with_losses(&results), 1);
     let [note] = &results.notes()[..] else { panic!("not one note: {:?}", results.notes()) };
     assert!(note.contains("a `static` survives every fault"), "{note}");
 }

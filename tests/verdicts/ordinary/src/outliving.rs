@@ -99,10 +99,20 @@ fn in_a_static(system: &mut System) {
     store(system, || serve(async |request| answer(&NUMBERS, request)));
 }
 
+/// Shared globals are the released default, so the verdict stays.
 #[test]
-fn data_in_a_static_is_noticed_if_the_test_says_nothing_of_globals() {
+fn data_in_a_static_is_noted_if_the_test_says_nothing_of_globals() {
     let results = crash(Scenario::service("static", in_a_static).workload(Model::Set));
-    assert!(lives_in_the_test(&results).contains("call `system.fresh_globals()`"));
+    results.assert_held();
+    let notes = results.notes();
+    assert!(notes[0].starts_with("this service keeps acknowledged data in a global"), "{notes:?}");
+}
+
+#[test]
+fn captured_state_is_noticed_if_the_test_says_nothing_of_globals() {
+    let scenario = Scenario::service("captured", |system| captured(system, true));
+    let reason = lives_in_the_test(&crash(scenario.workload(Model::Set)));
+    assert!(reason.contains("call `system.fresh_globals()`"), "{reason}");
 }
 
 #[test]
