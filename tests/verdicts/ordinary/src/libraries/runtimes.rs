@@ -54,7 +54,12 @@ async fn a_host_still_gets_sigterm() {
         let mut log = Log::open(true)?;
         tokio::select! {
             served = serve(async |request| log.answer(request)) => served,
-            _ = sigterm.recv() => Ok(if buggy { fs::remove_file("/numbers")? }),
+            _ = sigterm.recv() => {
+                if buggy {
+                    fs::remove_file("/numbers")?;
+                }
+                Ok(())
+            }
         }
     }
     let scenario = set(|system, buggy| store(system, move || main(buggy)));
