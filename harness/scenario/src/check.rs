@@ -32,7 +32,7 @@ impl Settings<'_> {
 }
 
 /// A message shows an example of each form of a value if there are no more forms.
-const FORMS_MAX: usize = 12;
+const FORMS_MAX: usize = 11;
 
 /// The tables that their own readers check.
 const OWN_READERS: [&str; 6] =
