@@ -81,8 +81,13 @@ fn fields(
     }
     put("checks_broken", row.checks_broken.to_string());
     put("claimed", text(&claimed(row)));
-    put("observed", text(&row.observed_words()));
-    put("outcome", text(&outcome(row)));
+    // Scripts compare these two columns, so they keep the words that they were released with.
+    let mut released = row.clone();
+    if let Some(runs) = &mut released.history {
+        runs.omit_duplicates_of_a_set();
+    }
+    put("observed", text(&released.observed_words()));
+    put("outcome", text(&outcome(&released)));
     for quantity in quantities {
         let spread = &row[*quantity];
         // A total of 0 would say that something was counted.

@@ -188,6 +188,16 @@ impl HistoryRuns {
         self.measured.as_deref().unwrap_or_default()
     }
 
+    /// Leaves "no duplicates" out of the guarantees of a set, unless it is the only one to name.
+    pub fn omit_duplicates_of_a_set(&mut self) {
+        let is_set = self.workload == "set";
+        let Some(measured) = self.measured.as_mut().filter(|_| is_set) else { return };
+        if words::history::main_guarantees(measured).len() > 1 {
+            let omitted = words::history::guarantee_against(kind::DUPLICATED);
+            measured.retain(|guarantee| guarantee != omitted);
+        }
+    }
+
     /// The total that an anomaly counts towards. The first anomaly of its kind creates it.
     fn total_of(&mut self, anomaly: &Anomaly) -> &mut AnomalyTotal {
         let known = self.anomalies.iter().position(|total| {
