@@ -2,10 +2,13 @@
 //! campaign`. Times include the reports.
 //!
 //! With `BEFORE` set to the program of an earlier commit, both programs run in turn, and their
-//! fastest turns are compared. The benchmark then fails if their results differ, or if this program
-//! takes more than a job's share of the time. `SAME_AS` gives another program for the results, if
+//! fastest turns are compared. The benchmark then prints this program's share of the time beside
+//! its aim, and fails if the results differ. `SAME_AS` gives another program for the results, if
 //! some were corrected since, and `SCENARIOS` another checkout for the scenarios.
 
+mod figure;
+
+use figure::print_figure;
 use serde_json::Value;
 use std::path::{Path, PathBuf};
 use std::process::{Command, ExitCode, Stdio};
@@ -22,7 +25,7 @@ struct Job {
     compared: &'static [&'static str],
     /// The number of runs that a line stands for.
     runs: fn(&Value) -> u64,
-    /// The most CPU time, as a share of that of f5b96282.
+    /// The aim for the CPU time, as a share of that of f5b96282.
     share_max: f64,
 }
 
@@ -84,7 +87,7 @@ fn main() -> ExitCode {
     let before = std::env::var_os("BEFORE").map(PathBuf::from);
     let programs: Vec<PathBuf> = [Some(own), before].into_iter().flatten().collect();
     let same_as = std::env::var_os("SAME_AS").map(PathBuf::from);
-    let mut is_fine = true;
+    let mut are_all_equal = true;
     for job in &JOBS {
         let mut all: Vec<Measured> = programs.iter().map(|program| job.measure(program)).collect();
         for _ in 1..TURNS {
@@ -101,12 +104,12 @@ fn main() -> ExitCode {
             let other = same_as.as_ref().map(|program| job.measure(program));
             let is_equal = now.results == other.as_ref().unwrap_or(before).results;
             let share = now.seconds / before.seconds;
-            let most = job.share_max;
-            println!("  {share:.2} of the time, at most {most}; equal results: {is_equal}");
-            is_fine &= share <= most && is_equal;
+            println!("  equal results: {is_equal}");
+            print_figure(&format!("{}, time / before", job.arguments[0]), share, job.share_max, 25);
+            are_all_equal &= is_equal;
         }
     }
-    if is_fine { ExitCode::SUCCESS } else { ExitCode::FAILURE }
+    if are_all_equal { ExitCode::SUCCESS } else { ExitCode::FAILURE }
 }
 
 /// The CPU time of all child processes that have ended, s.

@@ -1,13 +1,16 @@
 //! `aftermath compare` beside DuckDB with one thread, which computes the same counts: `cargo bench
-//! --bench compare`. It needs `duckdb` and GNU `time`. It fails if the counts differ, or if
-//! aftermath takes more CPU time or more than 1 GB.
+//! --bench compare`. It needs `duckdb` and GNU `time`. It fails if the counts differ. The aims are
+//! that aftermath takes no more CPU time than DuckDB, and at most 1 GB.
 //!
 //! `ROWS` lists the sizes (default `100000,1000000,10000000`), `KINDS` selects kinds of files, and
 //! `AFTERMATH` names another build of the program.
 
+mod figure;
+
+use figure::print_figure;
 use serde_json::Value;
 use std::path::Path;
-use std::process::{Command, ExitCode};
+use std::process::Command;
 
 const COUNTS: [&str; 5] = ["lost", "duplicates", "wrong", "unexpected", "reordered"];
 const MEMORY_MAX_MB: f64 = 1_000.0;
@@ -121,13 +124,25 @@ fn measure(program: &str, folder: &Path, kind: &Kind, rows: u64) -> [Measured; 2
     best
 }
 
-fn main() -> ExitCode {
+/// The margin of a ratio of times, in percent.
+fn margin_percent(rows: u64) -> u32 {
+    match rows {
+        // GNU time counts hundredths of a second, and these runs take only a few.
+        ..1_000_000 => 100,
+        1_000_000 => 25,
+        // Larger files get fewer turns.
+        _ => 50,
+    }
+}
+
+fn main() {
     let setting = |name: &str, default: &str| std::env::var(name).unwrap_or(default.to_string());
     let program = setting("AFTERMATH", env!("CARGO_BIN_EXE_aftermath"));
     let sizes = setting("ROWS", "100000,1000000,10000000");
     let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join("compare");
     std::fs::create_dir_all(&folder).expect("a folder for the files");
-    let mut has_met = true;
+    let mut ratios = Vec::new();
+    let mut memory_mb: f64 = 0.0;
     println!("files          rows   CPU s  µs/row     MB   DuckDB s     MB   ratio");
     for kind in KINDS.iter().filter(|kind| setting("KINDS", kind.name).contains(kind.name)) {
         for rows in sizes.split(',').map(|rows| rows.parse().expect("ROWS lists numbers")) {
@@ -142,9 +157,13 @@ fn main() -> ExitCode {
                 theirs.cpu_s,
                 theirs.memory_mb,
             );
-            has_met &= ratio <= 1.0 && ours.memory_mb <= MEMORY_MAX_MB;
+            ratios.push((kind.name, rows, ratio));
+            memory_mb = memory_mb.max(ours.memory_mb);
         }
     }
     std::fs::remove_dir_all(&folder).expect("the files are removed");
-    if has_met { ExitCode::SUCCESS } else { ExitCode::FAILURE }
+    for (kind, rows, ratio) in ratios {
+        print_figure(&format!("{kind}, {rows} rows / DuckDB"), ratio, 1.0, margin_percent(rows));
+    }
+    print_figure("most memory, MB", memory_mb, MEMORY_MAX_MB, 25);
 }

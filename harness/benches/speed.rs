@@ -2,18 +2,20 @@
 //!
 //! 1. Each strategy on the job of `golden.toml`, beside a bare `BinaryHeap` loop that moves
 //!    messages of the size of our frames over as many hops. A hop is one data frame, copies for
-//!    standbys included. The time includes the judge's ledger. Fails above [`RATIO_MAX`].
+//!    standbys included. The time includes the judge's ledger. The aim is [`RATIO_MAX`].
 //! 2. A minute, 100,000 tuples, 6 hosts, one crash, beside the same loop.
-//! 3. The cost of an event with up to 1,002 nodes in one plan. Fails above [`GROWTH_MAX`] times the
+//! 3. The cost of an event with up to 1,002 nodes in one plan. The aim is [`GROWTH_MAX`] times the
 //!    cost with 6 nodes.
 //! 4. An hour with nothing but heartbeats, acknowledgements and checkpoints.
 //! 5. The cost of a fork, by the age of the run.
 //! 6. The parts of the time of one run of a campaign.
-//! 7. The time of the judge by the number of take-overs. Fails if each of many costs more than
+//! 7. The time of the judge by the number of take-overs. The aim is that each of many costs at most
 //!    [`GROWTH_MAX`] times each of few.
 //!
 //! Programs run in turn in one process, and their fastest turns are compared: other load on the
 //! computer can make a turn slower, but not faster.
+
+mod figure;
 
 use aftermath_core::Registry;
 use aftermath_core::seed::Seed;
@@ -28,11 +30,11 @@ use aftermath_scenario as scenario;
 use aftermath_scenario::config::{Case, InputConfig, Pace, RunConfig, Scenario};
 use aftermath_scenario::values::Span;
 use aftermath_systems::protocol::{Cause, MILLISECOND, Nanos, SECOND};
+use figure::print_figure;
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
 use std::hint::black_box;
 use std::path::Path;
-use std::process::ExitCode;
 use std::rc::Rc;
 
 /// Turns of each program; the fastest is taken.
@@ -41,6 +43,8 @@ const TURNS: usize = 25;
 const RATIO_MAX: f64 = 5.0;
 /// Most that an event may cost among many nodes, as a multiple of its cost among 6.
 const GROWTH_MAX: f64 = 2.0;
+/// All figures are ratios of programs that take turns.
+const MARGIN_PERCENT: u32 = 25;
 /// The cases of golden that are measured: one for each strategy.
 const CASES: [&str; 5] = [
     "amnesia",
@@ -50,13 +54,15 @@ const CASES: [&str; 5] = [
     "checkpoint, full snapshots",
 ];
 
-fn main() -> ExitCode {
+fn main() {
     let golden = golden();
-    let fine = [hops(&golden), minute(&golden), nodes(&golden), take_overs()];
+    hops(&golden);
+    minute(&golden);
+    nodes(&golden);
+    take_overs();
     idle_hour(&golden);
     forks(&golden);
     parts(&golden);
-    if fine.iter().all(|fine| *fine) { ExitCode::SUCCESS } else { ExitCode::FAILURE }
 }
 
 /// Seconds that something takes.
@@ -155,14 +161,18 @@ fn bare(tuples: u64, spacing: Nanos) -> u64 {
     hops
 }
 
-fn hops(golden: &Scenario) -> bool {
+fn hops(golden: &Scenario) {
     println!("hop: world and ledger beside a bare heap, messages of {} bytes", size_of::<Frame>());
     let configs = CASES.map(|name| case(golden, name).config.clone());
-    beside_bare(&configs)
+    for (case, ratio) in CASES.iter().zip(beside_bare(&configs)) {
+        let strategy = case.split(',').next().unwrap_or(case);
+        print_figure(&format!("hop / heap, {strategy}"), ratio, RATIO_MAX, MARGIN_PERCENT);
+    }
 }
 
-/// Measures runs beside the bare heap, all of them turn by turn, and prints a line for each.
-fn beside_bare(configs: &[RunConfig]) -> bool {
+/// Measures runs beside the bare heap, all of them turn by turn, and prints their times. Returns
+/// the cost of a hop in each run, as a multiple of one through the heap.
+fn beside_bare(configs: &[RunConfig]) -> Vec<f64> {
     let runs: Vec<_> = configs.iter().map(|config| (plan(config), reference(config))).collect();
     let worlds =
         runs.iter().map(|(plan, reference)| -> Program { Box::new(|| judged(plan, reference)) });
@@ -173,19 +183,17 @@ fn beside_bare(configs: &[RunConfig]) -> bool {
     // Each beside its own.
     let programs: Vec<Program> = worlds.zip(loops).flat_map(<[Program; 2]>::from).collect();
     let took = compare(&programs);
-    let mut all = true;
+    let mut ratios = Vec::new();
     for ((config, (plan, _)), took) in configs.iter().zip(&runs).zip(took.chunks(2)) {
         let log = run(plan, false);
         let hops = hops_of(&log);
         let tuples = tuples_of(plan);
         let of_world = took[0] / hops as f64;
         let of_heap = took[1] / (3 * tuples) as f64;
-        let ratio = of_world / of_heap;
-        let fine = ratio <= RATIO_MAX;
-        all &= fine;
+        ratios.push(of_world / of_heap);
         println!(
-            "  {:<20} {} hosts, {tuples} tuples, {hops} hops, {} events: {:.1} ms, {:.0} ns a hop, \
-             bare {:.1} ns, ratio {ratio:.2}, at most {RATIO_MAX}: {fine}",
+            "  {:<20} {} hosts, {tuples} tuples, {hops} hops, {} events\n    \
+             {:.1} ms, {:.0} ns a hop, bare {:.1} ns",
             config.label(),
             plan.systems.nodes.len(),
             log.handlers(),
@@ -194,7 +202,7 @@ fn beside_bare(configs: &[RunConfig]) -> bool {
             of_heap * 1e9,
         );
     }
-    all
+    ratios
 }
 
 fn tuples_of(plan: &RunPlan) -> u64 {
@@ -211,15 +219,17 @@ fn chain(golden: &Scenario, tuples: u64, rate_per_s: u64) -> RunConfig {
     config
 }
 
-fn minute(golden: &Scenario) -> bool {
+fn minute(golden: &Scenario) {
     println!("60 simulated seconds, one crash");
-    beside_bare(&[chain(golden, 100_000, 1_667)])
+    let ratios = beside_bare(&[chain(golden, 100_000, 1_667)]);
+    print_figure("hop / heap, a minute", ratios[0], RATIO_MAX, MARGIN_PERCENT);
 }
 
 /// Seconds for an event with so many chains of 6 nodes in one plan.
-fn nodes(golden: &Scenario) -> bool {
+fn nodes(golden: &Scenario) {
+    const CHAINS: [u16; 3] = [1, 17, 167];
     println!("event: chains of 6 nodes side by side");
-    let plans = [1, 17, 167].map(|chains: u16| {
+    let plans = CHAINS.map(|chains| {
         // The sources share the inputs. Each chain has the same rate, and each plan as many events.
         let mut config = chain(golden, 200_000, 1_000);
         config.pace = Pace::per_s(1_000 * u64::from(chains));
@@ -233,39 +243,30 @@ fn nodes(golden: &Scenario) -> bool {
     let events = [0, 1, 2].map(|index| run(&plans[index], false).handlers() as f64);
     let of = |index: usize| drop(black_box(EventWorld::new(&plans[index], false).finish()));
     let took = compare(&[0, 1, 2].map(|index| -> Program { Box::new(move || of(index)) }));
-    let mut fine = true;
-    for index in 0..plans.len() {
-        let each = |index: usize| took[index] / events[index];
-        let growth = each(index) / each(0);
-        fine &= growth <= GROWTH_MAX;
-        println!(
-            "  {:>5} nodes, {} events: {:.0} ns an event, {growth:.2} times that of 6 nodes, at \
-             most {GROWTH_MAX}: {}",
-            plans[index].systems.nodes.len(),
-            events[index],
-            each(index) * 1e9,
-            growth <= GROWTH_MAX,
-        );
+    let each = |index: usize| took[index] / events[index];
+    for (index, plan) in plans.iter().enumerate() {
+        let nodes = plan.systems.nodes.len();
+        println!("  {nodes:>5} nodes, {} events: {:.0} ns each", events[index], each(index) * 1e9);
+        if index > 0 {
+            let name = format!("event, {} chains / 1 chain", CHAINS[index]);
+            print_figure(&name, each(index) / each(0), GROWTH_MAX, MARGIN_PERCENT);
+        }
     }
-    fine
 }
 
-fn take_overs() -> bool {
+fn take_overs() {
     println!("the judge, by the number of take-overs");
-    let fine = [
-        take_overs_of("passive-standby", "count", [20, 160], false),
-        // After a fault that ends, the judge also checks that each pair is complete again.
-        take_overs_of("passive-standby", "count", [10, 80], true),
-        take_overs_of("active-standby", "count", [10, 80], true),
-        take_overs_of("upstream-backup", "count", [10, 80], true),
-        take_overs_of("checkpoint-rollback", "coordinator", [10, 80], true),
-    ];
-    fine.iter().all(|fine| *fine)
+    take_overs_of("passive-standby", "count", [20, 160], false);
+    // After a fault that ends, the judge also checks that each pair is complete again.
+    take_overs_of("passive-standby", "count", [10, 80], true);
+    take_overs_of("active-standby", "count", [10, 80], true);
+    take_overs_of("upstream-backup", "count", [10, 80], true);
+    take_overs_of("checkpoint-rollback", "coordinator", [10, 80], true);
 }
 
 /// Replicas are deposed again and again, because `monitor` hears none of their heartbeats. That
 /// lasts as long as the stream, or `ends` a second before it.
-fn take_overs_of(strategy: &str, monitor: &str, tuples: [u64; 2], ends: bool) -> bool {
+fn take_overs_of(strategy: &str, monitor: &str, tuples: [u64; 2], ends: bool) {
     let scenarios = tuples.map(|tuples| {
         let length = if ends { format!("for = \"{}s\"", tuples / 2 - 2) } else { String::new() };
         let text = format!(
@@ -300,15 +301,14 @@ fn take_overs_of(strategy: &str, monitor: &str, tuples: [u64; 2], ends: bool) ->
     let took = compare(&[Box::new(|| judge(0)), Box::new(|| judge(1))]);
     let growth = took[1] / counts[1] / (took[0] / counts[0]);
     println!(
-        "  {strategy:<20} {} take-overs: {:.2} ms, {}: {:.2} ms; each {growth:.2} times, at most \
-         {GROWTH_MAX}: {}",
+        "  {strategy:<20} {} take-overs: {:.2} ms, {}: {:.2} ms",
         counts[0],
         took[0] * 1e3,
         counts[1],
         took[1] * 1e3,
-        growth <= GROWTH_MAX,
     );
-    growth <= GROWTH_MAX
+    let fault = if ends { "" } else { ", endless" };
+    print_figure(&format!("judge growth, {strategy}{fault}"), growth, GROWTH_MAX, MARGIN_PERCENT);
 }
 
 fn idle_hour(golden: &Scenario) {

@@ -2,9 +2,12 @@
 //!
 //! 1. One run of the main job under each strategy on turmoil, beside the same run in the event
 //!    world plus a bare turmoil program with the same hosts, ticks and datagrams. They run in turn,
-//!    and the median of the ratios counts, because other load slows some. Fails if the adapter
-//!    costs more than a quarter on top.
-//! 2. The main job: 5 strategies, 20 seeds, both worlds, report. Fails above a minute on 2 cores.
+//!    and the median of the ratios counts, because other load slows some. The aim is that the
+//!    adapter costs at most a quarter on top.
+//! 2. The main job: 5 strategies, 20 seeds, both worlds, report. The aim is a minute on 2 cores. It
+//!    fails if the worlds disagree.
+
+mod figure;
 
 use aftermath_core::Registry;
 use aftermath_core::seed::Seed;
@@ -18,10 +21,10 @@ use aftermath_runner::explore::campaign::Campaign;
 use aftermath_runner::explore::timelines::add_timelines;
 use aftermath_scenario as scenario;
 use aftermath_scenario::config::{Scenario, Worlds};
+use figure::print_figure;
 use std::collections::BTreeSet;
 use std::net::{IpAddr, Ipv4Addr};
 use std::path::Path;
-use std::process::ExitCode;
 use std::rc::Rc;
 use std::time::{Duration, UNIX_EPOCH};
 use turmoil::net::UdpSocket;
@@ -37,10 +40,9 @@ const PORT: u16 = 1;
 /// The receivers of datagrams, by sender and tick.
 type Schedule = Vec<Vec<Vec<usize>>>;
 
-fn main() -> ExitCode {
-    let adapter = adapter();
-    let main_job = main_job();
-    if adapter && main_job { ExitCode::SUCCESS } else { ExitCode::FAILURE }
+fn main() {
+    adapter();
+    main_job();
 }
 
 /// Seconds that something takes.
@@ -56,7 +58,7 @@ fn flights() -> Scenario {
     scenario::load_file(path, &Registry::built_in()).expect("the scenario is right")
 }
 
-fn adapter() -> bool {
+fn adapter() {
     let scenario = flights();
     let mut ratios = Vec::new();
     for case in &scenario.cases {
@@ -80,8 +82,8 @@ fn adapter() -> bool {
         let [turmoil, events, bare] = turns.map(median);
         let datagrams: usize = schedule.iter().flatten().map(Vec::len).sum();
         println!(
-            "{:<20} {} hosts, {} ticks, {datagrams} datagrams: turmoil world {:.1} ms, event world \
-             {:.1} ms + bare turmoil {:.1} ms, ratio {ratio:.3}",
+            "{:<20} {} hosts, {} ticks, {datagrams} datagrams\n  turmoil world {:.1} ms, \
+             event world {:.1} ms + bare {:.1} ms, ratio {ratio:.3}",
             case.config.label(),
             schedule.len(),
             schedule[0].len(),
@@ -90,10 +92,7 @@ fn adapter() -> bool {
             bare * 1e3,
         );
     }
-    let ratio = median(ratios);
-    let fine = ratio <= RATIO_MAX;
-    println!("ratio of all turns {ratio:.3}, at most {RATIO_MAX}: {fine}");
-    fine
+    print_figure("turmoil world / its parts", median(ratios), RATIO_MAX, 25);
 }
 
 fn median(mut values: Vec<f64>) -> f64 {
@@ -166,7 +165,7 @@ fn bare(schedule: &Rc<Schedule>, tick_ns: u64) {
     }
 }
 
-fn main_job() -> bool {
+fn main_job() {
     let mut page = String::new();
     let took = seconds(|| {
         let scenario = flights();
@@ -187,7 +186,6 @@ fn main_job() -> bool {
         let written = write_report(&out, &report, |file| file.write_all(lines.as_bytes()));
         page = written.expect("it can be written").display().to_string();
     });
-    let fine = took <= MAIN_JOB_MAX.as_secs_f64();
-    println!("main job, both worlds: {took:.1} s, {page}; at most {MAIN_JOB_MAX:?}: {fine}");
-    fine
+    println!("the report of the main job in both worlds:\n{page}");
+    print_figure("main job, wall-clock s", took, MAIN_JOB_MAX.as_secs_f64(), 100);
 }

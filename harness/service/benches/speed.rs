@@ -1,8 +1,8 @@
 //! The processor time of a run with 3 hosts and 2,000 messages, a connection for each, beside that
 //! of the same service on plain turmoil: on the facade, and on `tokio::net` with simulated system
 //! calls. tokio looks up each name on its blocking pool, so it is also measured with an address.
-//! All include the process of each run. `cargo bench -p aftermath-service` fails beyond the limits.
-//! Only Linux reports these times.
+//! All include the process of each run. `cargo bench -p aftermath-service` prints each figure
+//! beside its aim, in the form that `.ci/figures.py` reads. Only Linux reports these times.
 
 use aftermath_core::hosts::{Hosts, HostsPlan, Input};
 use aftermath_service::{Service, Sink, System};
@@ -17,17 +17,17 @@ const ROUNDS: u32 = 60;
 /// Runs of one world in a round. Linux counts processor time in steps of 10 ms.
 const RUNS: u32 = 5;
 
-/// The limits of a world: processor time relative to turmoil, and runs a second.
-struct Limits {
+/// The aims of a world: processor time relative to turmoil, and runs a second.
+struct Aims {
     ratio_max: f64,
     per_s_min: f64,
 }
 
-const FACADE: Limits = Limits { ratio_max: 1.15, per_s_min: 15.0 };
-const BY_ADDRESS: Limits = Limits { ratio_max: 1.7, per_s_min: 8.0 };
-const BY_NAME: Limits = Limits { ratio_max: 2.0, per_s_min: 5.0 };
+const FACADE: Aims = Aims { ratio_max: 1.15, per_s_min: 15.0 };
+const BY_ADDRESS: Aims = Aims { ratio_max: 1.7, per_s_min: 8.0 };
+const BY_NAME: Aims = Aims { ratio_max: 2.0, per_s_min: 5.0 };
 
-const FRESH: Limits = Limits { ratio_max: BY_NAME.ratio_max * FRESH_COST_MAX, ..BY_NAME };
+const FRESH: Aims = Aims { ratio_max: BY_NAME.ratio_max * FRESH_COST_MAX, ..BY_NAME };
 
 /// The processor time with fresh globals, relative to that without.
 const FRESH_COST_MAX: f64 = 1.15;
@@ -106,6 +106,11 @@ fn report(world: &str, total: Duration) -> f64 {
     per_s
 }
 
+/// Prints the ratio of the times of two worlds that took turns.
+fn print_ratio(name: &str, ratio: f64, aim: f64) {
+    println!("figure: {name} = {ratio:.3}; aim <= {aim:.2}; margin 25%");
+}
+
 fn on_turmoil() {
     let mut sim = turmoil::Builder::new()
         .simulation_duration(Duration::from_secs(60))
@@ -172,21 +177,12 @@ fn main() {
         plain += measure(on_turmoil);
     }
     let plain = report("turmoil::Sim", plain);
-    let mut too_slow = Vec::new();
     if let [_, _, (.., shared), (.., fresh)] = &worlds[..] {
-        let cost = fresh.div_duration_f64(*shared);
-        println!("fresh globals: {cost:.2} times the processor time, of at most {FRESH_COST_MAX}");
-        too_slow.extend((cost > FRESH_COST_MAX).then_some("fresh globals"));
+        print_ratio("fresh / shared globals", fresh.div_duration_f64(*shared), FRESH_COST_MAX);
     }
-    for (name, _, Limits { ratio_max, per_s_min }, total) in worlds {
+    for (name, _, Aims { ratio_max, per_s_min }, total) in worlds {
         let per_s = report(name, total);
-        let ratio = plain / per_s;
-        println!(
-            "{name}: {ratio:.2} times the processor time of turmoil, of at most {ratio_max:.2}"
-        );
-        if per_s < per_s_min || ratio > ratio_max {
-            too_slow.push(name);
-        }
+        print_ratio(&format!("{name} / turmoil"), plain / per_s, ratio_max);
+        println!("figure: {name}, runs/s = {per_s:.1}; aim >= {per_s_min}; margin 50%");
     }
-    assert!(too_slow.is_empty(), "{too_slow:?}: above that, or too few runs a second");
 }

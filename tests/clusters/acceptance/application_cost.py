@@ -10,7 +10,7 @@ import sys
 from pathlib import Path
 
 from common import OUT, RECIPES, ROOT, aftermath
-from cpu_time import timed
+from cpu_time import print_figure, timed
 
 APPLICATION = ROOT / "scenarios/applications/orders"
 CRASH = """
@@ -50,8 +50,8 @@ further_s = (ten_s - one_s) / 9
 
 print(f"a run of the cluster: {cluster_s:.2f} CPU s")
 for what, run_s in [
-    ("one seed with the reference runs and an empty cache", cold_s),
     ("one seed with the reference runs", one_s),
+    ("the same with an empty cache", cold_s),
     ("each of ten seeds, with the reference runs", ten_s / 10),
     ("one further run", further_s),
 ]:
@@ -59,5 +59,5 @@ for what, run_s in [
 
 aftermath(OUT / "shop", "init", "app")
 template_s, _ = timed("template", "sweep", OUT / "shop/shop.toml", codes=(1,))
-print(f"the sweep of the template: {template_s:.1f} CPU s")
-assert ten_s / 10 / cluster_s <= RATIO_MAX and template_s <= TEMPLATE_MAX_S
+print_figure("each of ten seeds / cluster", ten_s / 10 / cluster_s, f"<= {RATIO_MAX}")
+print_figure("sweep of the template, CPU s", template_s, f"<= {TEMPLATE_MAX_S}")

@@ -10,6 +10,11 @@ import subprocess
 from common import AFTERMATH, OUT, records
 
 
+def print_figure(name, value, aim):
+    """Prints the line that `.ci/figures.py` reads. Each time is from one try, so the margin is wide."""
+    print(f"figure: {name} = {value:.3f}; aim {aim}; margin 50%")
+
+
 def cpu_s():
     usage = resource.getrusage(resource.RUSAGE_CHILDREN)
     return usage.ru_utime + usage.ru_stime

@@ -7,7 +7,7 @@ import os
 from concurrent.futures import ThreadPoolExecutor
 
 from common import AFTERMATH, RECIPES, variant
-from cpu_time import counted, timed
+from cpu_time import counted, print_figure, timed
 
 IDLE = """
 [[case]]
@@ -49,6 +49,6 @@ if other_build := os.environ.get("AGAINST"):
 
 loaded = measure(RECIPES / "etcd.toml", "linearizable reads")
 idle = 60 / measure(idle_file, "idle")
-print(f"under load: {loaded:.1f} virtual s per CPU s; an idle minute: {idle:.1f} CPU s")
 # The servers take nearly half of the time, so this is 3 virtual s per CPU s of aftermath alone.
-assert loaded >= 1.6 and idle <= 10
+print_figure("under load, virtual s per CPU s", loaded, ">= 1.6")
+print_figure("an idle minute, CPU s", idle, "<= 10")

@@ -7,6 +7,9 @@ from pathlib import Path
 from bugs import Bug, Evidence, System
 from searches import Finding, Search, records_in
 
+# The share of the bugs that the aimed search should find.
+AIM_PERCENT = 70
+
 
 @dataclass(frozen=True)
 class Time:
@@ -113,6 +116,18 @@ class Trial:
 
     def fixed_shows_bug(self) -> bool:
         return self.fixed_breaks_on_schedule() or first_sighting(self.bug, self.fixed) is not None
+
+
+def figure_of(trials: list[Trial], budget_s: float) -> str | None:
+    """Returns the line that `.ci/figures.py` reads, once all aimed searches have finished.
+
+    Any change of the schedules sends each search down another path, so the margin is one bug. The
+    name has the number of bugs, because a count among other bugs is another figure."""
+    if any(time_to_find(trial.bug, trial.aimed, budget_s) is None for trial in trials):
+        return None
+    found = sum(trial.is_found(budget_s) for trial in trials)
+    aim = math.ceil(AIM_PERCENT * len(trials) / 100)
+    return f"figure: aimed search, bugs found of {len(trials)} = {found}; aim >= {aim}; margin 1"
 
 
 def print_table(header: list[str], rows: list[list[str]]) -> None:

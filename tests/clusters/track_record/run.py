@@ -14,6 +14,7 @@ import variants
 from bugs import Bug, System, read_systems
 from results import (
     Trial,
+    figure_of,
     first_sighting,
     print_findings,
     print_table,
@@ -115,10 +116,8 @@ def benchmark(systems: dict[str, System], options: argparse.Namespace) -> int:
     for trial in trials:
         for search in (trial.aimed, trial.blind, trial.fixed):
             print_findings(systems[trial.bug.system], search, trial.bug)
-    found = sum(trial.is_found(options.budget) for trial in trials)
-    if 100 * found < options.least_found * len(trials):
-        print(f"error: the aimed search found only {found} of {len(trials)}", file=sys.stderr)
-        return 1
+    if figure := figure_of(trials, options.budget):
+        print(f"\n{figure}")
     return int(any(trial.fixed_shows_bug() for trial in trials))
 
 
@@ -174,13 +173,6 @@ def parse_options() -> argparse.Namespace:
         type=minutes,
         default="5",
         help="the CPU time of the search of a fixed version; default: 5",
-    )
-    parser.add_argument(
-        "--least-found",
-        metavar="PERCENT",
-        type=int,
-        default=0,
-        help="exit with 1 if the aimed search finds fewer of the bugs",
     )
     parser.add_argument("--only", choices=PARTS, action="append", help="only this part; repeatable")
     parser.add_argument("--first-seed", metavar="N", type=int, default=0, help="needs its own OUT")

@@ -9,7 +9,7 @@ from pathlib import Path
 
 import variants
 from bugs import Bug, Evidence, Signature, read_systems
-from results import Time, Trial, median, ratio, time_to_find
+from results import Time, Trial, figure_of, median, ratio, time_to_find
 from searches import Search
 
 BUG = Bug(
@@ -98,6 +98,19 @@ class Searches(unittest.TestCase):
         resumed.account_interrupted_slice()
         resumed.account_interrupted_slice()
         self.assertEqual(time_to_find(BUG, resumed, 60), Time(40, is_lower_bound=False))
+
+    def test_the_figure_counts_found_bugs_and_waits_for_all_aimed_searches(self) -> None:
+        trials = [Trial(BUG, self.out / str(number)) for number in range(10)]
+        for trial in trials[:6]:
+            add_run(trial.aimed.campaign, 0, "lost")
+            trial.aimed.account(10)
+        self.assertIsNone(figure_of(trials, 60))
+
+        for trial in trials[6:]:
+            add_run(trial.aimed.campaign, 0, None)
+            trial.aimed.account(60)
+        line = "figure: aimed search, bugs found of 10 = 6; aim >= 7; margin 1"
+        self.assertEqual(figure_of(trials, 60), line)
 
     def test_a_fixed_version_can_show_the_bug_although_the_case_has_lost_its_name(self) -> None:
         trial = Trial(BUG, self.out)

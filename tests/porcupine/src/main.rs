@@ -1,5 +1,6 @@
 //! Benchmarks: our checker beside porcupine-rs, and the growth of the set and queue checks. The
-//! exit code is 1 if ours is slower, or if a check grows much faster than its history.
+//! aims are that ours is no slower, and that no check grows much faster than its history. Each
+//! figure is printed in the form that `.ci/figures.py` reads.
 
 #![allow(clippy::disallowed_types, clippy::disallowed_methods, reason = "benchmarks need a clock")]
 
@@ -9,13 +10,12 @@ use aftermath_porcupine_test::reference::{self, Converted};
 use aftermath_porcupine_test::verdict;
 use std::collections::VecDeque;
 use std::hint::black_box;
-use std::process::ExitCode;
 use std::time::Instant;
 
 /// Ten times the operations may take this many times as long. Quadratic growth would give 100.
 const MOST_GROWTH: f64 = 30.0;
 
-fn main() -> ExitCode {
+fn main() {
     let mut random = Random(2);
     let mut many = |count, shape: &dyn Fn(&mut Random) -> Shape| -> Vec<_> {
         (0..count).map(|_| history(shape(&mut random), &mut random)).collect()
@@ -36,18 +36,15 @@ fn main() -> ExitCode {
         buggy_percent: 0,
         ..jepsen
     };
+    // Short registers have 5 to 49 operations, and short strings have 5 to 24.
     let small = many(2_000, &|random| Shape::small(model, random));
     let strings = many(2_000, &|random| Shape::small(Model::Kv, random));
-    println!("{:44}{:>12}{:>14}{:>8}", "histories", "aftermath", "porcupine-rs", "ratio");
-    let results = [
-        race("2,000 registers, 5 to 49 operations", model, &small, reference::register),
-        race("200 registers, 100 operations", model, &many(200, &|_| jepsen), reference::register),
-        race("5 registers, 10,000 operations", model, &many(5, &|_| long), reference::register),
-        race("2,000 strings, 5 to 24 operations", Model::Kv, &strings, reference::kv),
-        growth(Model::Set),
-        growth(Model::Queue),
-    ];
-    if results.contains(&false) { ExitCode::FAILURE } else { ExitCode::SUCCESS }
+    race("2,000 short registers", model, &small, reference::register);
+    race("200 registers of 100", model, &many(200, &|_| jepsen), reference::register);
+    race("5 registers of 10,000", model, &many(5, &|_| long), reference::register);
+    race("2,000 short strings", Model::Kv, &strings, reference::kv);
+    growth(Model::Set);
+    growth(Model::Queue);
 }
 
 /// The best of several rounds, in ms.
@@ -66,7 +63,7 @@ fn race<M: porcupine_rs::Model>(
     model: Model,
     histories: &[Vec<Operation>],
     convert: fn(&[Operation]) -> Converted<M>,
-) -> bool {
+) {
     let converted: Vec<_> = histories.iter().map(|history| convert(history)).collect();
     let valid = || histories.iter().filter(|it| verdict(model, it) == Verdict::Valid).count();
     let linearizable = || converted.iter().filter(|it| it.is_linearizable()).count();
@@ -77,21 +74,19 @@ fn race<M: porcupine_rs::Model>(
         ours = ours.min(time(1, valid));
         theirs = theirs.min(time(1, linearizable));
     }
-    println!("{name:44}{ours:9.1} ms{theirs:11.1} ms{:8.1}", theirs / ours);
-    ours <= theirs
+    println!("{name}: aftermath takes {ours:.1} ms, and porcupine-rs {theirs:.1} ms");
+    println!("figure: {name} / porcupine = {:.3}; aim <= 1; margin 25%", ours / theirs);
 }
 
-fn growth(model: Model) -> bool {
+fn growth(model: Model) {
     let [small, large] = [100_000, 1_000_000].map(|length| {
         let history = correct(model, length);
         time(2, || assert_eq!(verdict(model, &history), Verdict::Valid))
     });
     let name = model.name();
     let ratio = large / small;
-    println!(
-        "{name}: {small:.0} ms for 100,000 operations, {large:.0} ms for 1,000,000: {ratio:.1}"
-    );
-    ratio <= MOST_GROWTH
+    println!("{name}: {small:.0} ms for 100,000 operations, {large:.0} ms for 1,000,000");
+    println!("figure: growth of a {name} = {ratio:.3}; aim <= {MOST_GROWTH}; margin 50%");
 }
 
 /// A history of a correct set or queue, with five operations in flight.
