@@ -35,9 +35,9 @@ jobs:
       - uses: mamba-org/setup-micromamba@v2
       - run: .ci/run
 
-  # Together, the steps of .ci/wide take longer than one job may run.
+  # Together, the steps of .ci/wide and .ci/bench take longer than one job may run.
   wide-steps:
-    name: the list of wide checks
+    name: the list of wide checks and benchmarks
     if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
     runs-on: ubuntu-latest
     timeout-minutes: 5
@@ -47,11 +47,13 @@ jobs:
       - uses: actions/checkout@v4
       - id: list
         run: |
-          names=$(.ci/wide --list | cut -d ' ' -f 1 | jq --raw-input --null-input -c '[inputs]')
+          names=$(for script in wide bench; do
+            ".ci/$script" --list | sed "s/ .*//; s/^/$script /"
+          done | jq --raw-input --null-input -c '[inputs]')
           echo "names=$names" >>"$GITHUB_OUTPUT"
 
   wide:
-    name: wide ${{ matrix.step }}
+    name: ${{ matrix.step }}
     needs: wide-steps
     strategy:
       fail-fast: false
@@ -69,7 +71,9 @@ jobs:
       # For the recipes of MySQL, OpenSearch and Kubernetes.
       - uses: mamba-org/setup-micromamba@v2
       # Some steps install packages, and one changes to another user.
-      - run: sudo --preserve-env env "PATH=$PATH" "HOME=$HOME" .ci/wide "$STEP"
+      - run: |
+          read -r script step <<<"$STEP"
+          sudo --preserve-env env "PATH=$PATH" "HOME=$HOME" ".ci/$script" --here --full "$step"
         env:
           STEP: ${{ matrix.step }}
 

@@ -22,6 +22,7 @@ jobs:
       - uses: actions/checkout@v4
       - run: .ci/check-version "$GITHUB_REF_NAME"
       - run: apt-get update -q && apt-get install -q -y --no-install-recommends python3-venv
+      - run: python3 .ci/status.py release
       - run: .ci/dist
       - uses: actions/upload-artifact@v4
         with: { name: dist, path: target/dist, if-no-files-found: error }

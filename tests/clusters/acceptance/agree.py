@@ -1,8 +1,11 @@
 """Five clusters meet their expectations in real and in virtual time, with the same verdicts."""
 
+import os
 from statistics import mean
 
 from common import OUT, chosen, records, systems
+
+IS_SHORT = os.environ.get("AFTERMATH_SIZE") == "short"
 
 
 def both(name, *arguments):
@@ -11,7 +14,9 @@ def both(name, *arguments):
 
 
 def verdicts(name):
-    sides = both(name, FILES[name])
+    # The unsafe settings of NATS break only under some of the seeds that its recipe names.
+    fewer = ["--seeds", "0..1"] if IS_SHORT and name != "nats" else []
+    sides = both(name, FILES[name], *fewer)
     real, virtual = (
         {case for (case, _), run in runs.items() if run["status"] == "broken"} for runs in sides
     )

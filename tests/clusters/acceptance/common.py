@@ -1,6 +1,7 @@
 """Shared by the checks of deterministic clusters. Each is run as `CHECK.py AFTERMATH OUT [NAME...]`."""
 
 import json
+import os
 import re
 import shutil
 import subprocess
@@ -11,6 +12,16 @@ ROOT = Path(__file__).resolve().parents[3]
 RECIPES = ROOT / "scenarios/clusters"
 AFTERMATH, OUT = (Path(argument).resolve() for argument in sys.argv[1:3])
 OUT.mkdir(parents=True, exist_ok=True)
+
+
+def seeds(count):
+    """So many seeds from 0 on, or those that AFTERMATH_FIRST_SEED and AFTERMATH_SEEDS give."""
+    first = int(os.environ.get("AFTERMATH_FIRST_SEED", "0"))
+    return range(first, first + int(os.environ.get("AFTERMATH_SEEDS", count)))
+
+
+def seeds_option(numbers):
+    return f"--seeds={numbers.start}..{numbers.stop}"
 
 
 def chosen(table):

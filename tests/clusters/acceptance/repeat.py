@@ -1,4 +1,4 @@
-"""Thirty seeds give the same records and histories twice. The second time the machine is
+"""Seeds give the same records and histories twice. The second time the machine is
 overloaded, and if the first user was root, the second is an ordinary one."""
 
 import os
@@ -6,7 +6,7 @@ import shutil
 import tempfile
 from pathlib import Path
 
-from common import AFTERMATH, OUT, chosen, records, systems
+from common import AFTERMATH, OUT, chosen, records, seeds, seeds_option, systems
 
 CASES = {
     "template": "fenced",
@@ -15,6 +15,7 @@ CASES = {
     "sentinel": "WAIT 2",
     "nats": "all killed",
 }
+SEEDS = seeds(30)
 NOBODY = ["setpriv", "--reuid", "65534", "--regid", "65534", "--clear-groups"]
 
 # Another user may be unable to enter the checkout.
@@ -30,7 +31,7 @@ with tempfile.TemporaryDirectory() as temporary:
         other = NOBODY + program
     try:
         for name, case in chosen(CASES):
-            run = ["run", files[name], "--case", case, "--seeds", "0..30", "--deterministic"]
+            run = ["run", files[name], "--case", case, seeds_option(SEEDS), "--deterministic"]
             sides = [outs / f"{name}-quiet", outs / f"{name}-busy"]
             first = records(sides[0], *run, program=program)
             second = records(sides[1], *run, f"--jobs={3 * os.cpu_count()}", program=other)
@@ -38,7 +39,7 @@ with tempfile.TemporaryDirectory() as temporary:
                 assert record == second[key], f"the records of {name} {key} differ"
                 histories = [side / record["history"]["folder"] / "history.jsonl" for side in sides]
                 assert histories[0].read_bytes() == histories[1].read_bytes(), histories
-            assert len({record["trace_hash"] for record in first.values()}) == 30
-            print(f"{name}: 30 of 30 seeds repeat", flush=True)
+            assert len({record["trace_hash"] for record in first.values()}) == len(SEEDS)
+            print(f"{name}: all {len(SEEDS)} seeds repeat", flush=True)
     finally:
         shutil.copytree(outs, OUT, dirs_exist_ok=True)

@@ -4,7 +4,7 @@ shrinks to at most three faults, and repeats ten times."""
 import re
 from collections import Counter
 
-from common import OUT, aftermath, chosen, records, variant
+from common import OUT, aftermath, chosen, records, seeds, seeds_option, variant
 
 SWARM = """
 [faults.swarm]
@@ -25,14 +25,14 @@ def shows(record, anomaly):
     return any(found["kind"] == anomaly for found in record["history"]["anomalies"])
 
 
-def campaign(file, seeds, codes):
-    options = ["--deterministic", "--seeds", seeds, "--shrink", "0"]
+def campaign(file, numbers, codes):
+    options = ["--deterministic", seeds_option(numbers), "--shrink", "0"]
     return records(OUT / file.stem, "campaign", file, *options, codes=codes)
 
 
 def find(file, anomaly):
     for start in range(0, 100, 4):
-        for (_, seed), record in sorted(campaign(file, f"{start}..{start + 4}", (0, 1, 3)).items()):
+        for (_, seed), record in sorted(campaign(file, range(start, start + 4), (0, 1, 3)).items()):
             if shows(record, anomaly):
                 return seed
     raise AssertionError(f"{file}: not found in 100 schedules")
@@ -57,6 +57,8 @@ for name, (recipe, settings, wanted) in chosen(SEARCHES):
     if wanted:
         shrink(scenario, find(scenario, wanted), wanted)
     else:
-        statuses = Counter(run["status"] for run in campaign(scenario, "0..100", (0, 3)).values())
+        numbers = seeds(100)
+        statuses = Counter(run["status"] for run in campaign(scenario, numbers, (0, 3)).values())
         print(f"{name}: {dict(statuses)}")
-        assert statuses["held"] >= 80 and statuses["held"] + statuses["inconclusive"] == 100
+        assert statuses["held"] >= 0.8 * len(numbers)
+        assert statuses["held"] + statuses["inconclusive"] == len(numbers)

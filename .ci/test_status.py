@@ -1,0 +1,141 @@
+"""Tests how steps are chosen, run and stored, in a small repository with steps of its own."""
+
+import os
+import shutil
+import subprocess
+import tempfile
+import unittest
+from pathlib import Path
+
+import status
+
+HERE = Path(__file__).resolve().parent
+SCRIPT = """#!/usr/bin/env bash
+set -euo pipefail
+cd "$(dirname "$0")/.."
+source .ci/steps
+{steps}
+run_and_store "$@"
+"""
+STEPS = """
+step seeded "prints its seeds"
+step_seeded() { echo "seeds $(seeds 10 100)"; grep --quiet right answer; }
+step early "fails before its last command"
+step_early() { [ -f fixed ]; true; }
+step partly "leaves a part out"
+step_partly() { remark "One part was left out."; }
+"""
+
+
+class Repository(unittest.TestCase):
+    def setUp(self):
+        folder = tempfile.TemporaryDirectory()
+        self.addCleanup(folder.cleanup)
+        self.root = Path(folder.name)
+        (self.root / ".ci").mkdir()
+        for name in ["steps", "stored-runs", "status.py"]:
+            shutil.copy(HERE / name, self.root / ".ci")
+        for script, steps in [("run", ""), ("bench", ""), ("wide", STEPS)]:
+            self.write(f".ci/{script}", SCRIPT.format(steps=steps)).chmod(0o755)
+        self.write(".ci/status.tsv", "")
+        self.write(".gitignore", "target\n")
+        self.write("Cargo.toml", 'version = "0.1.5"\n')
+        self.write("answer", "right")
+        self.command("git", "init")
+        self.commit()
+
+    def write(self, name, text):
+        (self.root / name).write_text(text)
+        return self.root / name
+
+    def command(self, *words, code=0):
+        environment = {name: os.environ[name] for name in ["PATH", "HOME"]}
+        done = subprocess.run(
+            words, cwd=self.root, env=environment, capture_output=True, text=True, check=False
+        )
+        self.assertEqual(done.returncode, code, done.stdout + done.stderr)
+        return done.stdout + done.stderr
+
+    def commit(self):
+        self.command("git", "add", ".")
+        self.command("git", "-c", "user.name=test", "-c", "user.email=test", "commit", "-m", "Test")
+        return self.command("git", "rev-parse", "--short=8", "HEAD").strip()
+
+    def row(self, step):
+        return status.read(self.root / ".ci/status.tsv")["wide", step]
+
+    def steps_run(self, *arguments, code):
+        lines = self.command(".ci/wide", *arguments, code=code).splitlines()
+        return [line.split()[1].rstrip(":") for line in lines if ": exit code" in line]
+
+    def test_each_result_is_stored_with_its_commit(self):
+        self.write("other", "")
+        commit = self.commit()
+        self.assertEqual(self.steps_run(code=1), ["seeded", "early", "partly"])
+        self.assertEqual((self.row("seeded").result, self.row("seeded").commit), ("green", commit))
+        self.assertEqual(self.row("early").result, "red")
+        self.assertEqual(self.row("partly").note, "One part was left out.")
+
+    def test_a_run_resumes_until_the_code_changes(self):
+        self.steps_run(code=1)
+        self.commit()
+        self.assertEqual(self.steps_run(code=1), ["early"])
+        self.write("fixed", "")
+        self.commit()
+        ran = self.steps_run(code=0)
+        self.assertEqual((ran[0], len(ran)), ("early", 3))
+        self.assertEqual(self.steps_run(code=0), [])
+        self.assertEqual(len(self.steps_run("--full", code=0)), 3)
+        self.assertEqual(self.steps_run(code=0), [])
+
+    def test_uncommitted_changes_are_checked_only_here_and_never_stored(self):
+        self.write("answer", "wrong")
+        self.assertIn("--here", self.command(".ci/wide", "seeded"))
+        self.command(".ci/wide", "--here", "seeded", code=1)
+        self.assertEqual(self.row("seeded").result, "green")
+
+    def test_short_runs_add_up_and_a_red_one_keeps_its_seeds(self):
+        self.assertIn("seeds 0..10", self.command(".ci/wide", "seeded"))
+        self.write("answer", "wrong")
+        self.commit()
+        for _ in range(2):
+            self.assertIn("seeds 10..20", self.command(".ci/wide", "seeded", code=1))
+        printed = self.command(".ci/wide", "--full", "--commit", "HEAD~", "seeded")
+        self.assertIn("seeds 0..100", printed)
+        self.assertEqual(self.row("seeded").next_seed, 100)
+
+    def test_due_takes_the_red_steps_and_then_the_stalest_that_fit(self):
+        rows = [
+            status.Row("wide", "seeded", "green", "short", ended="2026-02-01T00:00Z", seconds=5),
+            status.Row("wide", "partly", "green", "short", ended="2026-01-01T00:00Z", seconds=90),
+            status.Row("wide", "early", "red", "short", ended="2026-03-01T00:00Z", seconds=5),
+        ]
+        for budget, expected in [("1m", ["early", "seeded"]), ("2m", ["early", "partly", "seeded"])]:
+            with status.editing(self.root / ".ci/status.tsv") as table:
+                table.update({(row.script, row.step): row for row in rows})
+            self.assertEqual(self.steps_run("--due", budget, code=1), expected)
+
+    def test_the_gate_needs_a_row_for_each_step_and_a_release_green_ones(self):
+        program = ["python3", "-B", ".ci/status.py"]
+        self.assertIn("early has no row", self.command(*program, "check", code=1))
+        self.command(*program, "sync")
+        self.assertIn("3 have never run", self.command(*program, "check"))
+        self.steps_run(code=1)
+        self.assertIn("red:    .ci/wide early", self.command(*program, "check"))
+        self.assertIn(": early\n", self.command(*program, "release", code=1))
+        self.write("fixed", "")
+        self.commit()
+        self.steps_run("early", code=0)
+        self.command(*program, "release")
+        self.write("Cargo.toml", 'version = "0.1.6"\n')
+        self.command(*program, "release", code=1)
+
+    def test_a_command_that_ran_no_test_fails(self):
+        for passed, code in [(0, 1), (10, 0)]:
+            line = f"test result: ok. {passed} passed; 0 failed; 12 ignored"
+            self.command(HERE / "count-tests", "echo", line, code=code)
+        self.command(HERE / "count-tests", "sh", "-c", f"echo '{line}'; exit 101", code=101)
+
+
+if __name__ == "__main__":
+    unittest.main()
