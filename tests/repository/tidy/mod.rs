@@ -266,9 +266,9 @@ fn only_campaigns_and_sweeps_start_threads() {
             // The main thread of a host, which executes only while that of the run waits.
             "harness/interpose/src/linux/threads/main_thread.rs",
             // It makes no run: it gives up on the check of a file after `--timeout`.
-            "harness/src/cli/history.rs",
+            "harness/cli/src/cli/history.rs",
             // It makes no run: it waits for the Enter key while a cluster stands still.
-            "harness/src/cli/stop_at.rs",
+            "harness/cli/src/cli/stop_at.rs",
             // These watch real processes.
             "harness/interpose/src/trace/mod.rs",
             "harness/lockstep/src/watchdog.rs",

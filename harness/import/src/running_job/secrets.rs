@@ -4,7 +4,7 @@
 //! clear. The names of operators can contain SQL with its literals, connector options and URLs. No
 //! list of patterns finds all of these, so only text of a few harmless forms is kept.
 
-use crate::engine_config::durations;
+use crate::durations;
 
 /// The prefixes of the settings that matter for recovery.
 const GROUPS: &[&str] = &[

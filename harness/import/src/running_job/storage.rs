@@ -6,7 +6,7 @@
 use super::capture::Capture;
 use super::responses::{Checkpoint, State};
 use super::tables::size;
-use crate::engine_config::scenario::{line, time};
+use crate::scenario::{line, time};
 
 /// The time of a smaller write says little about the bandwidth.
 const LARGE_WRITE: u64 = 10_000_000;

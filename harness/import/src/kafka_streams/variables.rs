@@ -2,11 +2,11 @@
 //! keys that they set.
 
 use super::frameworks::{has_own_prefix, is_of_framework};
-use crate::engine_config::entries::{Entry, lines};
-use crate::engine_config::manifests::{self, Container, Variable};
-use crate::engine_config::placeholders::{names_in, relaxed, resolve_as_compose};
-use crate::engine_config::settings::Settings;
-use crate::engine_config::yaml::Node;
+use crate::entries::{Entry, lines};
+use crate::manifests::{self, Container, Variable};
+use crate::placeholders::{names_in, relaxed, resolve_as_compose};
+use crate::settings::Settings;
+use crate::yaml::Node;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// A container's own variables override those of the ConfigMaps among `documents` that it imports.

@@ -7,8 +7,8 @@ use super::metrics::{
 use super::responses::CheckpointMode;
 use super::restarts;
 use super::stages::Stage;
-use crate::engine_config::durations;
-use crate::engine_config::flink::{Sinks, Version};
+use crate::durations;
+use crate::flink::{Sinks, Version};
 use std::collections::BTreeMap;
 
 /// The present and the former names of the keys that the job's checkpoints show.

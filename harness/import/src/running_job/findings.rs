@@ -8,8 +8,8 @@ use super::stages::Stage;
 use super::stand_in::{Kind, LOAD_IF_SATURATED, Operator, SATURATED, StandIn};
 use super::storage::Storage;
 use super::tables::size;
-use crate::engine_config::flink::Sinks;
-use crate::engine_config::settings::Settings;
+use crate::flink::Sinks;
+use crate::settings::Settings;
 use aftermath_record::words::{amount, plural, time};
 
 /// A simulated rate that differs from the real one by more than this share is mentioned.

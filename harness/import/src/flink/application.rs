@@ -3,9 +3,9 @@
 use super::checkpoints::INTERVAL;
 use super::containers::PARALLELISM;
 use super::files::{JOB_PARALLELISM, TASK_MANAGER_REPLICAS, UPGRADE_MODE};
-use crate::engine_config::application::{self, Copied};
-use crate::engine_config::scenario::Job;
-use crate::engine_config::settings::{Names, Settings};
+use crate::application::{self, Copied};
+use crate::scenario::Job;
+use crate::settings::{Names, Settings};
 
 pub const SLOTS: &str = "taskmanager.numberOfTaskSlots";
 

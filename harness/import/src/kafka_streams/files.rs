@@ -4,15 +4,15 @@
 use super::frameworks::{self, has_own_prefix, is_of_framework, owns};
 use super::profiles::{self, ACTIVE, Profiles};
 use super::{spring, variables};
-use crate::engine_config::choice::choose;
-use crate::engine_config::damage;
-use crate::engine_config::embedded::Embedded;
-use crate::engine_config::entries::{Entry, Form, file_name, lines};
-use crate::engine_config::manifests::{self, Container, name_of};
-use crate::engine_config::placeholders::Properties;
-use crate::engine_config::properties;
-use crate::engine_config::settings::Settings;
-use crate::engine_config::yaml::{self, Field, Node};
+use crate::choice::choose;
+use crate::damage;
+use crate::embedded::Embedded;
+use crate::entries::{Entry, Form, file_name, lines};
+use crate::manifests::{self, Container, name_of};
+use crate::placeholders::Properties;
+use crate::properties;
+use crate::settings::Settings;
+use crate::yaml::{self, Field, Node};
 use aftermath_tables::diagnostic::Diagnostic;
 
 /// An application's files inside a manifest.

@@ -227,7 +227,7 @@ mod tests {
             "surroundings": { "here": here, "variables": {}, "kept": [] },
             "programs": [
                 { "path": server, "sha256": sha256(&server).unwrap(), "is_executed": true },
-                { "path": here.join("src/lib.rs"), "sha256": "0".repeat(64), "is_executed": false },
+                { "path": here.join("cli/src/lib.rs"), "sha256": "0".repeat(64), "is_executed": false },
             ],
             "tools": [], "other_files": [], "masked": [],
         });

@@ -8,7 +8,7 @@
 use super::flows::{self, Flow};
 use super::responses::Shipping;
 use super::stages::{self, Input, Stage};
-use crate::engine_config::scenario::INSTANCES_MAX;
+use crate::scenario::INSTANCES_MAX;
 use aftermath_systems::plan::OutputPaths;
 use std::collections::BTreeSet;
 

@@ -4,13 +4,13 @@
 use super::containers::{Cluster, Containers, PROPERTIES};
 use super::syntax::{self, LEGACY_FILE, STANDARD_FILE};
 use super::version::Version;
-use crate::engine_config::choice::choose;
-use crate::engine_config::damage;
-use crate::engine_config::embedded::Embedded;
-use crate::engine_config::entries::{Entry, file_name, lines};
-use crate::engine_config::manifests::{self, name_of};
-use crate::engine_config::settings::Settings;
-use crate::engine_config::yaml::{self, Field, NamedMap, Node};
+use crate::choice::choose;
+use crate::damage;
+use crate::embedded::Embedded;
+use crate::entries::{Entry, file_name, lines};
+use crate::manifests::{self, name_of};
+use crate::settings::Settings;
+use crate::yaml::{self, Field, NamedMap, Node};
 use aftermath_tables::diagnostic::{Diagnostic, Source};
 
 /// The operator's fields beside `flinkConfiguration`, which become entries with these keys.

@@ -1,8 +1,8 @@
 //! The scenario that runs the user's own Kafka Streams job.
 
-use crate::engine_config::application::{self, Copied};
-use crate::engine_config::scenario::Job;
-use crate::engine_config::settings::Settings;
+use crate::application::{self, Copied};
+use crate::scenario::Job;
+use crate::settings::Settings;
 
 /// The prefixes with which Kafka Streams passes a key to its clients.
 const PREFIXES: [&str; 4] = ["", "consumer.", "main.consumer.", "producer."];

@@ -2,9 +2,9 @@
 
 use super::files::UPGRADE_MODE;
 use super::restarts::ATTEMPTS_MAX;
-use crate::engine_config::durations::MINUTE;
-use crate::engine_config::scenario::{line, time};
-use crate::engine_config::settings::{Names, Settings};
+use crate::durations::MINUTE;
+use crate::scenario::{line, time};
+use crate::settings::{Names, Settings};
 
 pub const INTERVAL: &str = "execution.checkpointing.interval";
 const MIN_PAUSE: &str = "execution.checkpointing.min-pause";

@@ -1,7 +1,7 @@
 //! Writes the tables of the scenario that describe the job: its operators and its input.
 
 use super::stand_in::{Kind, Operator, StandIn};
-use crate::engine_config::scenario::line;
+use crate::scenario::line;
 use aftermath_core::units::round_up;
 use aftermath_record::words::amount;
 

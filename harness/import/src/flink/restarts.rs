@@ -1,9 +1,9 @@
 //! Flink's restart strategies, as options of `checkpoint-rollback`.
 
 use super::version::Version;
-use crate::engine_config::durations::{MINUTE, SECOND};
-use crate::engine_config::scenario::time;
-use crate::engine_config::settings::{Names, Settings};
+use crate::durations::{MINUTE, SECOND};
+use crate::scenario::time;
+use crate::settings::{Names, Settings};
 
 /// The most restarts or failed checkpoints that a scenario can count.
 pub const ATTEMPTS_MAX: i64 = 1_000_000;

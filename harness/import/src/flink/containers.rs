@@ -3,10 +3,10 @@
 
 use super::syntax;
 use super::version::Version;
-use crate::engine_config::embedded::Embedded;
-use crate::engine_config::entries::Entry;
-use crate::engine_config::manifests::Container;
-use crate::engine_config::placeholders::resolve_as_compose;
+use crate::embedded::Embedded;
+use crate::entries::Entry;
+use crate::manifests::Container;
+use crate::placeholders::resolve_as_compose;
 use aftermath_tables::diagnostic::Source;
 use std::collections::BTreeSet;
 

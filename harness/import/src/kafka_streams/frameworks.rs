@@ -1,7 +1,7 @@
 //! The prefixes under which Spring, Quarkus and Micronaut pass keys to Kafka Streams, and those
 //! under which they only seem to.
 
-use crate::engine_config::entries::Entry;
+use crate::entries::Entry;
 
 const BINDER: &str = "spring.cloud.stream.kafka.streams.binder.";
 const SPRING: &str = "spring.kafka.streams.";

@@ -1,6 +1,6 @@
 //! Versions of Flink, and the keys and values that only later ones understand.
 
-use crate::engine_config::settings::{Names, Settings};
+use crate::settings::{Names, Settings};
 use std::fmt;
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]

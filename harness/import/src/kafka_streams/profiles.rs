@@ -1,9 +1,9 @@
 //! The profiles of Spring and Quarkus, which decide which documents and keys of a file apply.
 
-use crate::engine_config::choice::is_plain;
-use crate::engine_config::entries::{Entry, Form};
-use crate::engine_config::placeholders::Properties;
-use crate::engine_config::settings::Settings;
+use crate::choice::is_plain;
+use crate::entries::{Entry, Form};
+use crate::placeholders::Properties;
+use crate::settings::Settings;
 use aftermath_tables::diagnostic::list;
 use std::collections::BTreeSet;
 

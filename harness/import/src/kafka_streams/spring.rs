@@ -1,10 +1,10 @@
 //! Where Spring reads a file differently from the plain readers of YAML and of properties.
 
-use crate::engine_config::embedded::Embedded;
-use crate::engine_config::entries::Entry;
-use crate::engine_config::properties;
-use crate::engine_config::settings::Settings;
-use crate::engine_config::yaml::Node;
+use crate::embedded::Embedded;
+use crate::entries::Entry;
+use crate::properties;
+use crate::settings::Settings;
+use crate::yaml::Node;
 
 pub fn reads(key: &str) -> bool {
     key.starts_with("spring.")

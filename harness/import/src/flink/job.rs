@@ -2,10 +2,10 @@
 
 use super::version::Version;
 use super::{checkpoints, files, restarts};
-use crate::engine_config::durations::{MINUTE, SECOND, written};
-use crate::engine_config::scenario::{Case, Detection, Guarantee, Job, line, quoted, time};
-use crate::engine_config::settings::{Names, Settings};
-use crate::engine_config::stand_in::restore_hint;
+use crate::durations::{MINUTE, SECOND, written};
+use crate::scenario::{Case, Detection, Guarantee, Job, line, quoted, time};
+use crate::settings::{Names, Settings};
+use crate::stand_in::restore_hint;
 
 /// From the end of the restart delay until the tasks run on a TaskManager that has not run the job
 /// before, ms. A transactional sink first has to end the transactions of its predecessor. Both are

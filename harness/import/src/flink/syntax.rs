@@ -1,9 +1,9 @@
 //! Flink's two kinds of file: config.yaml is YAML, and flink-conf.yaml is read line by line.
 
-use crate::engine_config::embedded::Embedded;
-use crate::engine_config::entries::{Entry, Form, lines};
-use crate::engine_config::settings::Settings;
-use crate::engine_config::yaml::{self, Node};
+use crate::embedded::Embedded;
+use crate::entries::{Entry, Form, lines};
+use crate::settings::Settings;
+use crate::yaml::{self, Node};
 use std::collections::BTreeSet;
 
 pub const LEGACY_FILE: &str = "flink-conf.yaml";

@@ -3,7 +3,7 @@
 use super::args::InitArgs;
 use super::exit::Exit;
 use super::output::{UsageError, harmless, print_all, wrong};
-use crate::engine_config::{ConfigFile, ENGINES, Engine, Translated, running_job};
+use aftermath_import::{ConfigFile, ENGINES, Engine, Translated, running_job};
 use aftermath_runner::judge::record::path_word;
 use aftermath_tables::diagnostic::nearest;
 use std::fs::{self, File};
