@@ -2,15 +2,15 @@
 
 use crate::sample::{self, application_of, lose_a_row};
 use crate::{html, junit, markdown, summary_csv};
-use aftermath_record::explain;
 use aftermath_record::frontier::{frontiers, points};
 use aftermath_record::measure::Axes;
 use aftermath_record::program_steps::{PlannedFault, PlannedStep, SweepPlan, TriedStep};
 use aftermath_record::quantity::{Number, Quantity};
 use aftermath_record::record::{Record, Status, Time};
 use aftermath_record::summary::Report;
-use aftermath_record::table::render_in;
-use aftermath_record::text::screen::Screen;
+use aftermath_terminal::explain;
+use aftermath_terminal::screen::Screen;
+use aftermath_terminal::table::render_in;
 use std::path::Path;
 
 const SECOND: u64 = 1_000_000_000;

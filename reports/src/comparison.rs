@@ -5,15 +5,16 @@
 
 use crate::html;
 use crate::markdown::{self, escaped};
-use aftermath_record::fields::{Field, Table};
 use aftermath_record::files::RenderError;
-use aftermath_record::grid::{BOLD, clean, paint};
 use aftermath_record::outcome::{Badge, Outcome, UNEXPECTED};
-use aftermath_record::overview::verb;
 use aftermath_record::record::{Checker, Claimed, Record, Status};
-use aftermath_record::screen::Screen;
-use aftermath_record::table;
+use aftermath_record::words::clean;
 use aftermath_record::words::{amount, guarantee, plural};
+use aftermath_terminal::fields::{Field, Table};
+use aftermath_terminal::grid::{BOLD, paint};
+use aftermath_terminal::headline::verb;
+use aftermath_terminal::screen::Screen;
+use aftermath_terminal::table;
 use minijinja::context;
 use minijinja::value::Serde;
 use serde::Serialize;

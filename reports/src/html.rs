@@ -9,26 +9,28 @@ mod tradeoff;
 use crate::figures::{self, Figure, svg_for_page};
 use crate::scene::Scene;
 use crate::sections::{Kind, only_histories, sections};
-use aftermath_record::cells;
 use aftermath_record::coverage::Coverage;
-use aftermath_record::explain::explain;
-use aftermath_record::failure::Failure;
-use aftermath_record::fields::{Field, Role, Table, means, means_and_ranges};
 use aftermath_record::files::RenderError;
-use aftermath_record::grid::valid_markup;
-use aftermath_record::overview::{Line, Overview, SHOWN_MAX, drawn_verdicts, headline};
+use aftermath_record::overview::{Line, Overview, SHOWN_MAX};
 use aftermath_record::quantity::Quantity;
 use aftermath_record::record::{CaseResult, Record, RunIdentity, Status};
 use aftermath_record::setting::Setting;
-use aftermath_record::steps::steps;
 use aftermath_record::summary::{Failures, Report, Row, TOLD_MAX, causes};
-use aftermath_record::systems::{Systems, has_model, scenario_title};
-use aftermath_record::text::phases::{PHASES, Phases};
-use aftermath_record::text::worst::{self, WorstRun};
-use aftermath_record::text::{gauges, remarks};
 use aftermath_record::timeline::Timeline;
 use aftermath_record::words::shown_case;
+use aftermath_record::words::valid_markup;
 use aftermath_record::words::{self, plural};
+use aftermath_terminal::cells;
+use aftermath_terminal::columns;
+use aftermath_terminal::explain::explain;
+use aftermath_terminal::failure::Failure;
+use aftermath_terminal::fields::{Field, Role, Table, means, means_and_ranges};
+use aftermath_terminal::headline::{drawn_verdicts, headline};
+use aftermath_terminal::phases::{PHASES, Phases};
+use aftermath_terminal::steps::steps;
+use aftermath_terminal::systems::{Systems, has_model, scenario_title};
+use aftermath_terminal::worst::{self, WorstRun};
+use aftermath_terminal::{gauges, remarks};
 use minijinja::value::{Serde, Value};
 use minijinja::{Environment, context};
 
@@ -122,7 +124,7 @@ fn scenario(rows: &[Row], report: &Report) -> Result<Value, RenderError> {
     let name = &rows[0].scenario;
     let overview = Overview::of(rows, SHOWN_MAX);
     let causes = causes(rows);
-    let columns = cells::columns(rows);
+    let columns = columns::of(rows);
     let one_case = one_case(rows, &report.cases);
     let told: Vec<Value> = report
         .broken_runs(name)

@@ -5,15 +5,16 @@
 mod elements;
 mod swept;
 
-use aftermath_record::caveats;
-use aftermath_record::cells::{self, claimed, statuses};
-use aftermath_record::failure::Failure;
 use aftermath_record::files::RenderError;
-use aftermath_record::history_summary;
 use aftermath_record::quantity::Quantity;
 use aftermath_record::record::{CaseResult, Check, Status};
 use aftermath_record::summary::{Report, Row};
 use aftermath_record::words::{self, failed_check, plural, seed_name};
+use aftermath_terminal::caveats;
+use aftermath_terminal::cells::{self, claimed, statuses};
+use aftermath_terminal::columns;
+use aftermath_terminal::failure::Failure;
+use aftermath_terminal::history_summary;
 use elements::{TOLD, output_properties, plain, run, said};
 use quick_junit::{NonSuccessKind, Property, TestCase, TestCaseStatus, TestSuite};
 
@@ -204,7 +205,7 @@ fn properties(row: &Row) -> Vec<Property> {
     list.extend(row.rejected_share().map(|share| Property::new("inputs rejected", share)));
     let columns = if row.history.is_some() {
         list.push(Property::new("verdict", plain(&history_summary::verdict(row))));
-        history_summary::columns(std::slice::from_ref(row))
+        columns::of_histories(std::slice::from_ref(row))
     } else {
         Vec::from_iter((row[Quantity::Stopped].n > 0).then_some((Quantity::Stopped, "downtime")))
     };

@@ -30,10 +30,11 @@ use aftermath_canvas::{font, paint, scene};
 // The paths under which programs for earlier releases import them.
 #[doc(hidden)]
 pub use aftermath_record::{
-    coverage, evidence, explain, files, frontier, grid, harm, history, history_summary, load,
-    measure, outcome, overview, quantity, record, row, setting, steps, summary, system, systems,
-    table, timeline, timeline as story, words,
+    coverage, evidence, files, frontier, harm, history, load, measure, outcome, overview, quantity,
+    record, row, setting, summary, system, timeline, timeline as story, words,
 };
+#[doc(hidden)]
+pub use aftermath_terminal::{explain, grid, history_summary, steps, systems, table};
 
 // `sample` is a file of aftermath-record, and imports this module from the top of its crate.
 #[cfg(test)]
@@ -45,7 +46,7 @@ mod application_tests;
 mod history_tests;
 #[cfg(test)]
 #[path = "../record/src/sample.rs"]
-#[allow(dead_code, reason = "the tests of aftermath-record use the rest")]
+#[allow(dead_code, reason = "the tests of the other crates in reports/ use the rest")]
 mod sample;
 #[cfg(test)]
 mod swept_tests;

@@ -8,16 +8,17 @@ mod systems;
 mod text;
 
 use crate::sections::{Kind, only_histories, sections};
-use aftermath_record::explain::explain;
-use aftermath_record::failure::Failure;
-use aftermath_record::history_summary::{self, is_broken_as_expected};
 use aftermath_record::record::{Record, Status};
 use aftermath_record::setting::Setting;
 use aftermath_record::summary::{BROKEN_MAX, Report, Row, by_scenario};
-use aftermath_record::systems::{Systems, scenario_title};
-use aftermath_record::text::timed_crashes;
 use aftermath_record::words::{self, plural};
-use aftermath_record::{cells, overview};
+use aftermath_terminal::cells;
+use aftermath_terminal::explain::explain;
+use aftermath_terminal::failure::Failure;
+use aftermath_terminal::headline;
+use aftermath_terminal::history_summary::{self, is_broken_as_expected};
+use aftermath_terminal::systems::{Systems, scenario_title};
+use aftermath_terminal::timed_crashes;
 pub(crate) use text::{escaped, write};
 use text::{fenced, item};
 
@@ -164,7 +165,7 @@ fn strategies(report: &Report) -> String {
 /// The name of a scenario, and a sentence about all of its runs.
 fn title(rows: &[Row]) -> String {
     let runs = plural(rows.iter().map(|row| row.runs).sum(), "run");
-    let sentences = escaped(&overview::sentences(rows).join(" "));
+    let sentences = escaped(&headline::sentences(rows).join(" "));
     format!("### {} ({runs})\n\n{sentences}\n\n", escaped(&scenario_title(rows)))
 }
 

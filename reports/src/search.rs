@@ -1,12 +1,12 @@
 //! The results of a search over one setting: for each case and strategy the runs at each value, and
 //! the two values between which the answer changes. As JSON lines, CSV, a table and curves.
 
-use aftermath_record::fields::{Field, Table};
 use aftermath_record::files;
 pub use aftermath_record::quantity::Unit;
-use aftermath_record::screen::Screen;
-use aftermath_record::table;
 use aftermath_record::words::shown_case;
+use aftermath_terminal::fields::{Field, Table};
+use aftermath_terminal::screen::Screen;
+use aftermath_terminal::table;
 use serde::Serialize;
 
 /// A search that was made.

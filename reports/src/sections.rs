@@ -1,7 +1,7 @@
 //! Splits the rows of a report into the parts that are shown together.
 
-use aftermath_record::history_summary;
 use aftermath_record::summary::{Row, by_scenario};
+use aftermath_terminal::history_summary;
 use std::borrow::Cow;
 
 /// The kinds of rows that have tables and figures of their own, in the order of their sections.

@@ -1,14 +1,14 @@
 //! `summary.csv`: one line a [`Row`], numbers in plain units, named in the header.
 
 use crate::sections::only_histories;
-use aftermath_record::cells::{claimed, outcome};
 use aftermath_record::files::{csv, csv_text as text};
 use aftermath_record::quantity::{Columns, Quantity, Unit};
 use aftermath_record::record::Status;
 use aftermath_record::summary::{Row, Spread, causes};
-use aftermath_record::text::outputs;
-use aftermath_record::text::worst::{self, WorstRun};
 use aftermath_record::words::{decimals, status};
+use aftermath_terminal::cells::{claimed, outcome};
+use aftermath_terminal::outputs;
+use aftermath_terminal::worst::{self, WorstRun};
 use std::collections::BTreeSet;
 
 /// The rows as CSV. An empty field means that there was no such value. Columns that only one kind of

@@ -1,8 +1,8 @@
 //! `systems.csv`: the comparison of systems, with every fact of a line in its own row.
 
 use aftermath_record::files::{csv, csv_text as text};
-use aftermath_record::systems::{Group, Line, Metric, Systems};
 use aftermath_record::words::decimals;
+use aftermath_terminal::systems::{Group, Line, Metric, Systems};
 
 /// An empty field means not measured, or not given.
 pub fn render(systems: &Systems<'_>) -> String {

@@ -11,8 +11,8 @@ use aftermath_record::record::{
 };
 use aftermath_record::summary::Report;
 use aftermath_record::system::System;
-use aftermath_record::systems::{Metric, Systems};
-use aftermath_record::table;
+use aftermath_terminal::systems::{Metric, Systems};
+use aftermath_terminal::table;
 use std::collections::BTreeMap;
 
 const MS: u64 = 1_000_000;

@@ -11,7 +11,7 @@ use aftermath_record::files::{
 };
 use aftermath_record::record::Record;
 use aftermath_record::summary::Report;
-use aftermath_record::systems::Systems;
+use aftermath_terminal::systems::Systems;
 use std::fs;
 use std::io::{self, Write};
 #[cfg(unix)]

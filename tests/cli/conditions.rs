@@ -2,9 +2,9 @@
 //! apply.
 
 use crate::support::{SMALL, Scratch, aftermath_at, assert_fits, campaign, parse};
-use aftermath_record::caveats;
 use aftermath_record::conditions::{Conditions, Loss, Reader};
 use aftermath_record::summary::Report;
+use aftermath_terminal::caveats;
 
 const LOSS: &str = "[[fault]]\nmachine-loss = { node = 'count' }\nat = '140ms'\n";
 

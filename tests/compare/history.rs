@@ -1,7 +1,7 @@
 //! `aftermath history`: verdicts, exit codes, options and errors.
 
 use crate::support::{Ran, Scratch, aftermath, text_of};
-use aftermath_record::screen::Screen;
+use aftermath_terminal::screen::Screen;
 
 /// Checks a file with this text. `options` starts with the model.
 pub fn check(text: impl AsRef<[u8]>, options: &str) -> Ran {

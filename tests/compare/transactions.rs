@@ -2,7 +2,7 @@
 
 use super::history::{check, example_in};
 use crate::support::{Scratch, aftermath};
-use aftermath_record::screen::Screen;
+use aftermath_terminal::screen::Screen;
 use serde_json::Value;
 
 const PAGE: &str = "docs/transactions.md";

@@ -4,11 +4,11 @@
 use crate::support::{SMALL, Scratch, aftermath, campaign, parse};
 use aftermath_core::Registry;
 use aftermath_core::seed::Seed;
-use aftermath_record::overview::drawn_verdicts;
 use aftermath_record::record::{Record, Status};
 use aftermath_record::summary::Report;
 use aftermath_runner::dataflow::plan::swarm::points::Pairs;
 use aftermath_scenario as scenario;
+use aftermath_terminal::headline::drawn_verdicts;
 use std::collections::BTreeSet;
 use std::fs::read_to_string;
 use std::path::Path;

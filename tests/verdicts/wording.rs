@@ -2,12 +2,12 @@
 //! `services/wording.rs` does the same for simulated hosts, clients and custom checkers.
 
 use crate::support::{SMALL, judge, parse};
-use aftermath_record::cells::failure_title;
 use aftermath_record::record::{Record, Status};
 use aftermath_record::summary::Report;
 use aftermath_runner::judge::judgement::Expected;
 use aftermath_runner::judge::signature::Signature;
 use aftermath_runner::judge::status::mark_different;
+use aftermath_terminal::cells::failure_title;
 use std::fmt::Debug;
 
 /// Reasons that aftermath writes, after one that it does not.

@@ -1,13 +1,13 @@
 //! The result of an exploration, and the builder code that reproduces a failure.
 
 use crate::Results;
-use aftermath_record::explain::explain;
 use aftermath_record::record::{Record, Status};
 use aftermath_record::words::{self, plural};
 use aftermath_runner::explore::campaign::Outcome;
 use aftermath_runner::explore::fault_search::{Example, Findings, Shrinking};
 use aftermath_scenario::config::{self, FaultConfig, FaultPlace, Kept};
 use aftermath_scenario::write_faults;
+use aftermath_terminal::explain::explain;
 use std::fmt;
 use toml::{Table, Value};
 

@@ -6,9 +6,10 @@ mod report;
 use aftermath_record::record::{CaseResult, Record, Status};
 use aftermath_record::summary::Report;
 use aftermath_record::timeline::TracedRun;
-use aftermath_record::{table, words};
+use aftermath_record::words;
 use aftermath_runner::explore::campaign::Outcome;
 use aftermath_scenario::config;
+use aftermath_terminal::table;
 use std::collections::BTreeMap;
 
 /// One record for each run, and a verdict for each case and strategy.

@@ -2,7 +2,7 @@
 
 use crate::font::{self, Weight};
 use crate::scene::{Anchor, Colour, Scene, Shape};
-use aftermath_record::grid::valid_markup;
+use aftermath_record::words::valid_markup;
 use plotters::coord::Shift;
 use plotters::prelude::*;
 use plotters::style::text_anchor::{HPos, Pos, VPos};

@@ -2,7 +2,7 @@
 //! the same list, and tests ask the list whether anything is cut off or covered.
 
 use crate::font::{self, Weight};
-use aftermath_record::grid::clean;
+use aftermath_record::words::clean;
 
 pub type Colour = (u8, u8, u8);
 

@@ -40,9 +40,9 @@ use aftermath_record::measure::Axes;
 use aftermath_record::record::RunIdentity;
 use aftermath_record::row::Row;
 use aftermath_record::summary::Report;
-use aftermath_record::systems::Systems;
 use aftermath_record::timeline::Timeline;
 use aftermath_record::words::full_run_name;
+use aftermath_terminal::systems::Systems;
 
 /// The kinds of figures, as in the names of their files; the last four are of earlier versions.
 const KINDS: [&str; 14] = [

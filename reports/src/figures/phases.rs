@@ -6,12 +6,12 @@ use crate::axis::Axis;
 use crate::font;
 use crate::scene::{Anchor, Colour, Rect, Scene};
 use crate::style::{self, INK, LegendEntry, NORMAL, SMALL, SOFT, TEXT, WIDTH};
-use aftermath_record::cells;
 use aftermath_record::overview::{Overview, SHOWN_MAX};
 use aftermath_record::row::Row;
-use aftermath_record::systems::scenario_title;
-use aftermath_record::text::phases::{PHASES, Phases};
 use aftermath_record::words::{plural, time};
+use aftermath_terminal::cells;
+use aftermath_terminal::phases::{PHASES, Phases};
+use aftermath_terminal::systems::scenario_title;
 
 /// The height of a row, and that of the name of a case above its rows, pixels.
 const ROW: i32 = 36;

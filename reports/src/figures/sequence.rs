@@ -7,8 +7,8 @@ use crate::font::{self, Weight};
 use crate::scene::{Anchor, Colour, Rect, Scene};
 use crate::style::{FAULT, IMPOSSIBLE, INK, MISSING, NORMAL, OCHRE, PAPER, RED, SMALL, SOFT, TEXT};
 use aftermath_record::record::Record;
-use aftermath_record::text::sequence::{Entry, EntryKind, entries};
 use aftermath_record::words::{capital, distinct, shown_case, step_run};
+use aftermath_terminal::sequence::{Entry, EntryKind, entries};
 
 /// The findings of a case that get a diagram.
 pub(crate) const DIAGRAMS_MAX: usize = 30;

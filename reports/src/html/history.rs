@@ -4,17 +4,18 @@
 use super::{svg, tradeoff};
 use crate::figures::history::{self as scenes, CaseScenes};
 use crate::sections::case_name;
-use aftermath_record::cells::verdict_badge;
-use aftermath_record::explain::explain;
-use aftermath_record::fields::means_and_ranges;
 use aftermath_record::files::RenderError;
 use aftermath_record::history::MERGED_LOG;
-use aftermath_record::history_summary::{self as summary, ListedRun};
 use aftermath_record::quantity::Quantity;
 use aftermath_record::record::{Record, Status};
 use aftermath_record::summary::{Report, Row};
 use aftermath_record::words::application::row_files;
 use aftermath_record::words::{self, capital, seed_name};
+use aftermath_terminal::cells::verdict_badge;
+use aftermath_terminal::columns;
+use aftermath_terminal::explain::explain;
+use aftermath_terminal::fields::means_and_ranges;
+use aftermath_terminal::history_summary::{self as summary, ListedRun};
 use minijinja::context;
 use minijinja::value::{Serde, Value};
 
@@ -24,7 +25,7 @@ const LISTED_MAX: usize = 2_000;
 const ALERTS_MAX: usize = 3;
 
 pub(super) fn scenario(rows: &[Row], report: &Report) -> Result<Value, RenderError> {
-    let columns = summary::columns(rows);
+    let columns = columns::of_histories(rows);
     let pictured = scenes::cases(rows);
     let names: Vec<String> = rows.iter().map(|row| case_name(row, rows)).collect();
     let named = || rows.iter().zip(&names);

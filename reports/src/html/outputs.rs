@@ -1,8 +1,8 @@
 //! The values of `templates/outputs.html`: the outputs of an application, with its cases side by side.
 
 use aftermath_record::summary::Row;
-use aftermath_record::text::outputs::{self, COSTS_TITLE, Line, SWEPT_TITLE};
 use aftermath_record::words::capital;
+use aftermath_terminal::outputs::{self, COSTS_TITLE, Line, SWEPT_TITLE};
 use minijinja::context;
 use minijinja::value::{Serde, Value};
 

@@ -4,14 +4,14 @@
 use super::history::links;
 use super::{svg, tradeoff};
 use crate::figures::sequence::{DIAGRAMS_MAX, sequence};
-use aftermath_record::cells::verdict_badge;
-use aftermath_record::explain::explain;
 use aftermath_record::files::RenderError;
 use aftermath_record::record::Status;
 use aftermath_record::summary::step_table::{StepCell, StepOutcome, StepRow, StepTable, columns};
 use aftermath_record::summary::{Report, Row};
-use aftermath_record::text::step_table::{self as words, PAIRS_TITLE, by_role};
 use aftermath_record::words::shown_case;
+use aftermath_terminal::cells::verdict_badge;
+use aftermath_terminal::explain::explain;
+use aftermath_terminal::step_table::{self as words, PAIRS_TITLE, by_role};
 use minijinja::context;
 use minijinja::value::{Serde, Value};
 

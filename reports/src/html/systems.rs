@@ -7,7 +7,7 @@ use aftermath_record::files::RenderError;
 use aftermath_record::record::Status;
 use aftermath_record::row::Row;
 use aftermath_record::summary::Report;
-use aftermath_record::systems::{Group, KEY, Line, Metric, Systems};
+use aftermath_terminal::systems::{Group, KEY, Line, Metric, Systems};
 use minijinja::context;
 use minijinja::value::{Serde, Value};
 use std::borrow::Cow;

@@ -1,10 +1,10 @@
 //! The parts of a JUnit file that every kind of test uses. Whatever a user has named stays text.
 
-use aftermath_record::explain::explain;
-use aftermath_record::history_summary::folder_title;
 use aftermath_record::record::Record;
 use aftermath_record::summary::Row;
-use aftermath_record::text::outputs;
+use aftermath_terminal::explain::explain;
+use aftermath_terminal::history_summary::folder_title;
+use aftermath_terminal::outputs;
 use quick_junit::{Property, TestCaseStatus};
 
 /// The broken runs of a test that are shown, and the pieces of evidence of each.

@@ -5,9 +5,10 @@ use super::elements::{output_properties, plain, run, said};
 use aftermath_record::record::Status;
 use aftermath_record::summary::Row;
 use aftermath_record::summary::step_table::{StepCell, StepRow, StepTable};
-use aftermath_record::text::step_table as words;
 use aftermath_record::words::step_run::Ending;
-use aftermath_record::{cells, history_summary};
+use aftermath_terminal::cells;
+use aftermath_terminal::columns;
+use aftermath_terminal::step_table as words;
 use quick_junit::{NonSuccessKind, Property, TestCase, TestCaseStatus};
 
 const NOT_TRIED: &str = "not-tried";
@@ -37,7 +38,7 @@ pub(super) fn properties(row: &Row) -> Vec<Property> {
     }
     let prefix = format!("{} / ", row.case);
     let mut list = output_properties(row, &prefix);
-    for (quantity, title) in history_summary::columns(std::slice::from_ref(row)) {
+    for (quantity, title) in columns::of_histories(std::slice::from_ref(row)) {
         list.push(Property::new(plain(&format!("{prefix}{title}")), cells::cell(row, quantity)));
     }
     list

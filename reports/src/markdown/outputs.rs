@@ -2,8 +2,8 @@
 
 use super::text::{ROWS_MAX, item, other_rows, write};
 use aftermath_record::summary::Row;
-use aftermath_record::text::outputs::{self, COSTS_TITLE, SWEPT_TITLE};
 use aftermath_record::words::capital;
+use aftermath_terminal::outputs::{self, COSTS_TITLE, SWEPT_TITLE};
 
 /// The table of outputs with its notes; empty if no row has outputs.
 pub(super) fn render(rows: &[Row]) -> String {

@@ -2,17 +2,18 @@
 
 use super::outputs;
 use super::text::{ROWS_MAX, escaped, fenced, item, other_rows, write};
-use aftermath_record::fields::{Field, Table, means, means_and_ranges};
 use aftermath_record::record::Status;
 use aftermath_record::summary::{Report, Row};
-use aftermath_record::text::remarks;
-use aftermath_record::text::worst::{self, WorstRun};
 use aftermath_record::words::shown_case;
-use aftermath_record::{cells, history_summary};
+use aftermath_terminal::columns;
+use aftermath_terminal::fields::{Field, Table, means, means_and_ranges};
+use aftermath_terminal::remarks;
+use aftermath_terminal::worst::{self, WorstRun};
+use aftermath_terminal::{cells, history_summary};
 
 /// All rows are of one kind.
 pub(super) fn render(report: &Report, rows: &[Row]) -> String {
-    let columns = cells::columns(rows);
+    let columns = columns::of(rows);
     let mut table = Table::new();
     let mut notes: String = remarks::all(rows).iter().map(|remark| item(remark)).collect();
     for row in rows.iter().take(ROWS_MAX) {

@@ -2,12 +2,12 @@
 
 use super::outputs;
 use super::text::{ROWS_MAX, escaped, fenced, item, other_rows, write};
-use aftermath_record::fields::{Field, Table};
 use aftermath_record::summary::Row;
 use aftermath_record::summary::step_table::{StepOutcome, StepRow, StepTable, columns};
-use aftermath_record::text::sequence;
-use aftermath_record::text::step_table::{self as words, PAIRS_TITLE};
 use aftermath_record::words::{capital, shown_case};
+use aftermath_terminal::fields::{Field, Table};
+use aftermath_terminal::sequence;
+use aftermath_terminal::step_table::{self as words, PAIRS_TITLE};
 
 /// The parts of the text about the swept cases of a scenario. What was not tried stands before the
 /// findings, so that it is never the part that a full page drops.

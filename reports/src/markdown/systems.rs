@@ -1,9 +1,9 @@
 //! The comparison of systems as Markdown.
 
 use super::text::{ROWS_MAX, escaped, item, other_rows, write};
-use aftermath_record::fields::{self, Field, Table};
-use aftermath_record::grid::{BOLD, Cell, ITALIC};
-use aftermath_record::systems::{Form, Group, KEY, Line, Systems};
+use aftermath_terminal::fields::{self, Field, Table};
+use aftermath_terminal::grid::{BOLD, Cell, ITALIC};
+use aftermath_terminal::systems::{Form, Group, KEY, Line, Systems};
 
 pub(super) fn render(systems: &Systems<'_>) -> String {
     let mut text = format!("### Comparison: {}\n\n", systems.headline());

@@ -1,7 +1,8 @@
 //! The elements of Markdown. Whatever a user has named stays text in them.
 
-use aftermath_record::fields::{Field, Role};
-use aftermath_record::grid::{BOLD, ITALIC, clean};
+use aftermath_record::words::clean;
+use aftermath_terminal::fields::{Field, Role};
+use aftermath_terminal::grid::{BOLD, ITALIC};
 
 /// Rows of a table.
 pub(super) const ROWS_MAX: usize = 500;

@@ -55,7 +55,7 @@ pub(crate) mod tests {
         let cells = sample();
         let first = rows(&cells).remove(0).1;
         assert!(first.iter().any(|cell| cell.tally.broken > 0));
-        let text = table(&cells, 2, aftermath_record::screen::Screen::PIPE);
+        let text = table(&cells, 2, aftermath_terminal::screen::Screen::PIPE);
         let line = text.lines().find(|line| line.contains("either")).expect("a row");
         assert!(line.contains("BROKEN") && line.contains("lost"), "{text}");
         assert!(text.contains("and 1 more row: use --all to show them"), "{text}");

@@ -1,10 +1,10 @@
 //! Cells in rows and columns, and the table for a terminal.
 
 use super::cell::{SweepCell, Tally};
-use aftermath_record::grid::{BOLD, Cell as GridCell, Column, DIM, Stack, layout};
-use aftermath_record::screen::Screen;
 use aftermath_record::swept::SweptOutcome;
 use aftermath_record::words::{distinct, plural};
+use aftermath_terminal::grid::{BOLD, Cell as GridCell, Column, DIM, Stack, layout};
+use aftermath_terminal::screen::Screen;
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 

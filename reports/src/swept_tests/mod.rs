@@ -5,15 +5,15 @@ mod timed_crashes;
 
 use crate::{figures, html, junit, markdown};
 use aftermath_record::evidence::Unproven;
-use aftermath_record::explain::in_full;
 use aftermath_record::history::kind;
 use aftermath_record::program_steps::PlannedFault;
 use aftermath_record::record::{CaseResult, Record, Status};
-use aftermath_record::screen::Screen;
 use aftermath_record::summary::Report;
-use aftermath_record::table;
 use aftermath_record::timeline::Timeline;
 use aftermath_record::words::step_run::finding;
+use aftermath_terminal::explain::in_full;
+use aftermath_terminal::screen::Screen;
+use aftermath_terminal::table;
 use quick_junit::TestCaseStatus;
 use records::{
     add_pair, allow_duplicate, broken_sweep, held_sweep, history, never_come, ordinary, stick,

@@ -3,10 +3,10 @@
 use super::{SECOND, assert_within, held, value};
 use crate::support::effort::{Effort, quick_and_gate};
 use crate::support::{parse, plan};
-use aftermath_record::caveats;
 use aftermath_record::quantity::Quantity;
 use aftermath_record::record::Record;
 use aftermath_systems::rescale::partition;
+use aftermath_terminal::caveats;
 use std::collections::BTreeSet;
 
 /// The inputs of all jobs, per second.

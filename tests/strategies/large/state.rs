@@ -2,9 +2,9 @@
 
 use super::{held, run};
 use crate::support::reader::{read, wrong};
-use aftermath_record::caveats;
 use aftermath_record::quantity::{Number, Quantity};
 use aftermath_record::record::Status;
+use aftermath_terminal::caveats;
 
 /// Ten intervals, and 1 GB of state.
 const JOB: &str = "input = { generated = { tuples = 1000, keys = 10 }, rate_per_s = 10 }

@@ -2,8 +2,8 @@
 //! separate from those of reports, so that rewording a report does not fail `aftermath check`.
 
 use aftermath_record::history::{History, kind};
-use aftermath_record::history_summary::{guarantee_against, measured_guarantees};
 use aftermath_record::record::{Claimed, Guarantee, Record, Status, ValueClass};
+use aftermath_record::words::history::{guarantee_against, measured_guarantees};
 
 pub const NOT_COVERED: &str = "not covered";
 

@@ -14,7 +14,6 @@ use crate::records::{
 };
 use aftermath_core::Registry;
 use aftermath_core::hosts::Feature;
-use aftermath_record::table;
 use aftermath_record::timeline::TracedRun;
 use aftermath_record::words::{list, plural};
 use aftermath_reports::write;
@@ -25,6 +24,7 @@ use aftermath_runner::explore::real_runs::RealRuns;
 use aftermath_runner::explore::timelines::timelines;
 use aftermath_runner::judge::judgement::Expected;
 use aftermath_runner::subject::JudgedRun;
+use aftermath_terminal::table;
 use std::mem;
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, Ordering};

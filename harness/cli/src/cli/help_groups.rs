@@ -1,7 +1,7 @@
 //! Lists the commands in `aftermath --help` by task. clap can only print them as one list, so this
 //! file writes that part of the help itself.
 
-use aftermath_record::screen::Screen;
+use aftermath_terminal::screen::Screen;
 use clap::Command;
 
 /// The headings with their commands, in the order in which a new user needs them.

@@ -2,7 +2,7 @@
 //! them, so those are wrapped here and hidden from it.
 
 use super::help_groups::grouped;
-use aftermath_record::screen::{Screen, is_to_copy};
+use aftermath_terminal::screen::{Screen, is_to_copy};
 use clap::Command;
 
 /// Longer lines are hard to read.

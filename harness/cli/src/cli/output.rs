@@ -2,10 +2,10 @@
 
 use super::args::Format;
 use super::exit::Exit;
-use aftermath_record::screen::Screen;
 use aftermath_record::words::plural;
 use aftermath_runner::explore::campaign::Disagreement;
 use aftermath_runner::explore::real_runs::RealRuns;
+use aftermath_terminal::screen::Screen;
 use std::fmt::Display;
 use std::io::{self, ErrorKind, Write};
 use terminal_size::{Height, Width, terminal_size_of};

@@ -13,9 +13,7 @@ use crate::pick::{
     is_application, step_fault,
 };
 use aftermath_core::Registry;
-use aftermath_record::caveats;
 use aftermath_record::files::records_jsonl;
-use aftermath_record::grid::{self, BOLD, Cell, Column};
 use aftermath_record::measure::{Axes, Certainty, Extent, Measure, bare_share_warning, title};
 use aftermath_record::quantity::Quantity;
 use aftermath_record::record::Status;
@@ -26,6 +24,8 @@ use aftermath_runner::explore::campaign::{Campaign, KEPT_MAX, Outcome};
 use aftermath_runner::explore::real_runs::RealRuns;
 use aftermath_runner::explore::timelines::{add_recorded, add_timelines};
 use aftermath_scenario::config::{AnyCase, Scenario};
+use aftermath_terminal::caveats;
+use aftermath_terminal::grid::{self, BOLD, Cell, Column};
 use serde_json::{Value, json};
 use std::io::Write;
 use std::ops::Range;

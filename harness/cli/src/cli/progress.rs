@@ -2,7 +2,7 @@
 //! stderr is a file.
 
 use super::output::complain;
-use aftermath_record::grid::clean;
+use aftermath_record::words::clean;
 use aftermath_record::words::plural;
 use indicatif::{
     HumanBytes, HumanDuration, ProgressBar, ProgressFinish, ProgressState, ProgressStyle,

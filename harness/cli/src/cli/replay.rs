@@ -31,13 +31,13 @@ use aftermath_runner::subject::workload::{WorkloadRun, WorkloadSubject};
 
 use aftermath_core::cluster::MERGED_LOG;
 use aftermath_core::seed::Seed;
-use aftermath_record::explain::in_full;
 use aftermath_record::record::{Record, RunIdentity, Status};
 use aftermath_record::timeline::Timeline;
 use aftermath_record::words::seconds;
 use aftermath_reports::figures;
 use aftermath_runner::dataflow::world::{agreement, trace};
 use aftermath_scenario::config::{AnyCase, Case, Scenario, Worlds};
+use aftermath_terminal::explain::in_full;
 use std::fmt::Display;
 use std::fs;
 use std::path::{Path, PathBuf};

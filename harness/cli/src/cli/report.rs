@@ -9,10 +9,10 @@ use crate::records::{
 };
 use aftermath_record::record::{CaseResult, Status};
 use aftermath_record::summary::Row;
-use aftermath_record::{cells, table};
 use aftermath_reports::write;
 use aftermath_reports::write::RECORDS;
 use aftermath_runner::explore::campaign::Disagreement;
+use aftermath_terminal::{cells, table};
 use std::path::{Path, PathBuf};
 
 /// The folder of the report. In that of a file that it reads the records would be replaced, which

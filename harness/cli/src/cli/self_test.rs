@@ -3,7 +3,7 @@
 use super::exit::Exit;
 use super::output::{Output, UsageError, wrong};
 use aftermath_core::cluster::{Blindness, Control};
-use aftermath_record::grid::clean;
+use aftermath_record::words::clean;
 use aftermath_record::words::shown_case;
 use aftermath_runner::judge::record::RunId;
 use aftermath_runner::subject::workload::WorkloadSubject;

@@ -2,11 +2,11 @@
 //! the outputs, and the origin.
 
 use crate::subject::Size;
-use aftermath_record::explain::explain;
 use aftermath_record::record::{Record, Status, Time};
 use aftermath_record::words::{capital, milliseconds, plural};
 use aftermath_scenario::config::Expect;
 use aftermath_scenario::write_expect;
+use aftermath_terminal::explain::explain;
 use std::fmt::Write;
 
 const COLUMNS: usize = 80;

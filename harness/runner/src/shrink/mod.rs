@@ -20,8 +20,8 @@ pub use tree::{TreeShrinker, document};
 
 use crate::judge::signature::Signature;
 use crate::subject::{JudgedRun, Size};
-use aftermath_record::grid::clean;
 use aftermath_record::record::Record;
+use aftermath_record::words::clean;
 use aftermath_record::words::status;
 use aftermath_scenario::Diagnostics;
 use explanation::Description;

@@ -12,13 +12,13 @@ use crate::subject::generated::of_seed;
 use crate::subject::references::ReferenceCache;
 use crate::subject::{JudgedRun, Subject, of_service};
 use aftermath_core::seed::Seed;
-use aftermath_record::explain::{Explanation, explain};
 use aftermath_record::record::Record;
 use aftermath_record::words::{capital, plural};
 use aftermath_scenario::config::{
     FaultAt, FaultConfig, Kept, Scenario, ServiceCase, ServiceConfig,
 };
 use aftermath_scenario::write_service;
+use aftermath_terminal::explain::{Explanation, explain};
 use toml::Table;
 
 /// A fault at a point is tried at so many of the first points, which need the fewest inputs.

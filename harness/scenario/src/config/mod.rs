@@ -96,7 +96,7 @@ impl Scenario {
         let of_cases = self.cases.iter().flat_map(|case| case.warnings.clone());
         let warnings: BTreeSet<_> = of_cases.chain(of_services).collect();
         let line =
-            |warning| aftermath_record::grid::clean(&format!("warning: {}: {warning}", self.path));
+            |warning| aftermath_record::words::clean(&format!("warning: {}: {warning}", self.path));
         warnings.iter().map(|warning| line(warning) + "\n").collect()
     }
 

@@ -1,5 +1,5 @@
 //! The conditions under which a result holds, and the causes of its losses, as values.
-//! [`crate::text::caveats`] has their words.
+//! `aftermath_terminal::caveats` has their words.
 
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;

@@ -107,7 +107,7 @@ impl Record {
 
     /// The longest downtime of any fault. It is a lower bound if the end of any outage is unknown,
     /// because that outage may have been the longest.
-    pub(crate) fn downtime(&self) -> Time {
+    pub fn downtime(&self) -> Time {
         longest(self.incidents().iter().map(|incident| incident.downtime))
     }
 
@@ -119,7 +119,7 @@ impl Record {
 
     /// The time until the job has caught up. If values stay wrong, the job never recovers, and
     /// this time is only a lower bound, so that it meets no limit.
-    pub(crate) fn recovery_time(&self) -> Time {
+    pub fn recovery_time(&self) -> Time {
         let caught_up = self.caught_up();
         if self.stays_wrong() {
             Time::MoreThanNs(caught_up.at_least_ns().unwrap_or(0))
@@ -170,7 +170,7 @@ impl Record {
 
     /// The share of late or missing outputs among those due during the recovery from the fault with
     /// the longest downtime, ppm.
-    pub(crate) fn affected_ppm(&self) -> Option<u64> {
+    pub fn affected_ppm(&self) -> Option<u64> {
         let incidents = self.incidents();
         let worst = incidents.iter().max_by_key(|incident| incident.downtime.at_least_ns())?;
         let Disruption { affected, due, .. } = worst.disruption?;

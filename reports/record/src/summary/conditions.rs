@@ -4,7 +4,7 @@ use crate::format::conditions::Conditions;
 
 impl Conditions {
     /// Adds the conditions of another run, and keeps the worse of each.
-    pub(crate) fn merge(&mut self, other: &Conditions) {
+    pub fn merge(&mut self, other: &Conditions) {
         self.deduplicating_reader = self.deduplicating_reader.or(other.deduplicating_reader);
         self.without_fault = self.without_fault.max(other.without_fault);
         if other.overload > self.overload {

@@ -11,15 +11,14 @@ pub struct Cost {
     pub full: f64,
 }
 
-pub(crate) const TRAFFIC: Cost = Cost {
+pub const TRAFFIC: Cost = Cost {
     quantity: Quantity::BytesPerHopPpm,
     title: "network overhead",
     // As much again as the data itself.
     full: 1e6,
 };
 
-pub(crate) const CPU: Cost =
-    Cost { quantity: Quantity::CpuPerOutput, title: "CPU per output", full: 1.0 };
+pub const CPU: Cost = Cost { quantity: Quantity::CpuPerOutput, title: "CPU per output", full: 1.0 };
 
 /// The cost of these rows, which are of one scenario.
 pub fn of(rows: &[Row]) -> &'static Cost {

@@ -8,6 +8,7 @@ use crate::summary::measure::{Certainty, Extent};
 use crate::summary::row::Row;
 use crate::words::history::main_guarantees;
 use crate::words::outcome::Delivery;
+use crate::words::{INCOMPLETE, title};
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
@@ -229,6 +230,40 @@ pub fn frontiers(points: &[Point<'_>]) -> Vec<Frontier> {
     frontiers
 }
 
+impl Objection {
+    pub fn words(self) -> &'static str {
+        match self {
+            Objection::Broken => "broken",
+            Objection::Incomplete => INCOMPLETE,
+            Objection::Inconclusive => "inconclusive",
+            Objection::Untested => "not tested by a fault",
+            Objection::NoGuarantee => "no guarantee",
+            Objection::NotCovered => "not covered",
+            Objection::Planted => "planted bug",
+        }
+    }
+}
+
+impl Observed {
+    pub fn words(&self) -> &str {
+        match self {
+            Observed::Delivery(delivery) => delivery.badge().words,
+            Observed::History(words) => words,
+        }
+    }
+}
+
+impl Drift {
+    pub fn words(self, quantity: Quantity) -> String {
+        let title = title(quantity);
+        match self {
+            Drift::Grows => format!("{title} grows with uptime"),
+            Drift::Overloaded => format!("overloaded, so {title} depends on uptime"),
+            Drift::TimesOut => format!("checkpoints time out, so {title} depends on uptime"),
+        }
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -353,7 +388,6 @@ mod tests {
         records[1].faults[0].recovery.as_mut().unwrap().r3 = Time::None;
         let rows = Report::of(&records, &[]).rows;
         assert_eq!(points(&rows, AXES), []);
-        assert_eq!(crate::text::cells::cell(&rows[0], Quantity::NormalAgain), "unknown");
         records[0] = run("unknown", 900, 1);
         let rows = Report::of(&records, &[]).rows;
         assert_eq!(points(&rows, AXES)[0].x.worst_text(), "> 900 ms");

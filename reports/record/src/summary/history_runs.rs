@@ -60,11 +60,11 @@ pub struct HistoryRuns {
     /// Set if the runs are those of an application.
     pub application: Option<ApplicationRuns>,
     /// Where the crashes at planned times met each role of a deterministic cluster.
-    pub(crate) timed_crashes: BTreeMap<String, RoleCrashes>,
+    pub timed_crashes: BTreeMap<String, RoleCrashes>,
     /// Whether a run had a fault at a step. Such a run does not record its timed crashes.
-    pub(crate) has_step_faults: bool,
+    pub has_step_faults: bool,
     /// Whether a run is the first of a sweep, and did not hold.
-    pub(crate) ended_a_sweep: bool,
+    pub ended_a_sweep: bool,
     worst: Option<Record>,
     /// The first inconclusive run that casts doubt, or else the first inconclusive one.
     inconclusive: Option<Record>,
@@ -188,7 +188,7 @@ impl HistoryRuns {
     }
 
     /// The guarantees that every run with evidence has measured.
-    pub(crate) fn measured(&self) -> &[String] {
+    pub fn measured(&self) -> &[String] {
         self.measured.as_deref().unwrap_or_default()
     }
 

@@ -15,6 +15,7 @@
 //! | the runs of one case and strategy | [`row`] |
 //! | the same for each output of an application | [`application_runs`] |
 //! | the rows that a table shows, and their order | [`overview`] |
+//! | the numbers beside the outcome of a row | [`harm`] |
 //! | the settings that rows share | [`setting`] |
 //! | the overhead beside an outcome: network or CPU time | [`cost`] |
 //! | comparing rows by two quantities | [`measure`], [`frontier`] |
@@ -22,14 +23,15 @@
 //! | the sweep of a cluster, step by step | [`step_table`] |
 //!
 //! This layer uses [`crate::words`] to name rows and to count equal findings. Sentences and cells
-//! about its sums belong in [`crate::text`].
+//! about its sums belong in the crate `aftermath-terminal`.
 
 pub mod application_runs;
 mod conditions;
 pub mod cost;
 pub mod coverage;
 pub mod frontier;
-pub(crate) mod history_runs;
+pub mod harm;
+pub mod history_runs;
 pub mod measure;
 pub mod overview;
 mod report;
@@ -38,8 +40,8 @@ pub mod setting;
 mod spread;
 pub mod step_table;
 mod swept_runs;
-pub(crate) mod system_runs;
-pub(crate) mod timed_crashes;
+pub mod system_runs;
+pub mod timed_crashes;
 mod worst_runs;
 
 pub use crate::format::step::Stepping;

@@ -150,7 +150,7 @@ impl Line<'_> {
         })
     }
 
-    pub(crate) fn outcomes(&self) -> Vec<Outcome> {
+    pub fn outcomes(&self) -> Vec<Outcome> {
         self.rows.iter().map(|row| row.outcome()).collect()
     }
 

@@ -46,9 +46,9 @@ pub struct Row {
     /// The checks over all runs that make the case inconclusive, as text.
     pub checks_open: Vec<String>,
     /// Runs that kept their guarantee, and are broken because they missed an expectation.
-    pub(crate) only_unmet: u64,
+    pub only_unmet: u64,
     /// The verdict on its case, which takes expectations into account; `None` while runs are missing.
-    pub(crate) case_verdict: Option<Status>,
+    pub case_verdict: Option<Status>,
     /// Whether runs of its case are known to be missing. It is then never counted as held.
     pub lacks_runs: bool,
     /// The worst that was claimed, over the covered runs; `None`: no run was covered.
@@ -58,17 +58,17 @@ pub struct Row {
     /// Why runs were not covered.
     pub not_covered: BTreeSet<String>,
     /// The number of runs in which each excuse applied.
-    pub(crate) excuses: BTreeMap<String, u64>,
+    pub excuses: BTreeMap<String, u64>,
     /// The conditions of any run, each with its worst numbers.
     pub conditions: Conditions,
     /// The demanded guarantee and the number of runs that were weaker, if any was.
-    pub(crate) missed_demand: Option<(Guarantee, u64)>,
+    pub missed_demand: Option<(Guarantee, u64)>,
     /// The demanded guarantee, if any run met it.
-    pub(crate) met_demand: Option<Guarantee>,
+    pub met_demand: Option<Guarantee>,
     /// Inputs of all runs; `None`: a record does not have that number.
     pub(crate) inputs: Option<u64>,
     /// Whether a swarm drew the faults of any run.
-    pub(crate) has_drawn_faults: bool,
+    pub has_drawn_faults: bool,
     /// Whether any run shows no guarantee.
     has_unproven: bool,
     /// Whether any run [casts doubt](Record::casts_doubt) on the others.
@@ -93,10 +93,10 @@ pub struct Row {
     pub observed: Guarantee,
     /// The faults of all runs, as nouns in a sentence: "a lost machine".
     pub faults: Vec<String>,
-    /// Set if the runs are judged by their histories. Then [`crate::text::history_summary`] has the
+    /// Set if the runs are judged by their histories. Then `aftermath_terminal::history_summary` has the
     /// words for the row, and [`Row::outcome`] and [`Row::harms`] do not apply.
     pub history: Option<Box<HistoryRuns>>,
-    /// Set if the runs have a `[system]`; [`crate::text::systems`] compares such rows.
+    /// Set if the runs have a `[system]`; `aftermath_terminal::systems` compares such rows.
     pub system: Option<Box<SystemRuns>>,
     /// Set if the runs are those of the sweep of a cluster: see [`Row::step_table`].
     swept: Option<Box<SweptRuns>>,
@@ -136,7 +136,7 @@ pub const TUPLE: &str = "tuple";
 
 impl Row {
     /// The strategy with the options that tell this row from its others, and its planted bug, if
-    /// any. [`crate::text::caveats::of_rows`] names the remaining options.
+    /// any. `aftermath_terminal::caveats::of_rows` names the remaining options.
     pub fn label(&self) -> String {
         self.label_with(&self.options_label(|key| !self.common_keys.contains(key)))
     }
@@ -147,7 +147,7 @@ impl Row {
     }
 
     /// The options that all rows of its strategy in the scenario have.
-    pub(crate) fn common_options(&self) -> String {
+    pub fn common_options(&self) -> String {
         self.options_label(|key| self.common_keys.contains(key))
     }
 

@@ -6,9 +6,10 @@
 //! A mean includes the runs whose time is zero because no output was late, and gives each run its
 //! [weight](crate::format::step).
 
-use crate::format::quantity::Number;
+use crate::format::quantity::{Number, Unit};
 use crate::format::reading::Reading;
 use crate::format::step::WHOLE_WEIGHT;
+use crate::words::{decimals, in_unit};
 
 /// Number, sum, smallest and largest of a quantity over runs.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
@@ -116,6 +117,39 @@ impl Spread {
             return (self.total + u128::from(bounds) * bound) as f64 / runs as f64;
         }
         (self.weighted_total + bounds_weight * bound) as f64 / weight as f64
+    }
+}
+
+impl Spread {
+    /// [`Spread::least_mean`] as text: "1.2 s", or "> 8 s" if it is a bound.
+    pub fn mean_text(&self, unit: Unit) -> Option<String> {
+        let mean = self.least_mean()?;
+        let mean = if unit == Unit::Count && mean >= 10.0 { mean.round() } else { mean };
+        Some(format!("{}{}", if self.beyond > 0 { "> " } else { "" }, in_unit(unit, mean)))
+    }
+
+    /// The largest value of any run as text. It is a bound if the value of any run is one.
+    pub fn largest_text(&self, unit: Unit) -> Option<String> {
+        let largest = in_unit(unit, self.max.max(self.beyond_bound_max) as f64);
+        let sign = if self.beyond > 0 { "> " } else { "" };
+        (self.n + self.beyond > 0).then(|| format!("{sign}{largest}"))
+    }
+
+    /// The smallest and the largest value, if they are known and differ: "1.04–1.7 s".
+    pub fn range_text(&self, unit: Unit) -> Option<String> {
+        let [min, max] = [self.min, self.max].map(|end| in_unit(unit, end as f64));
+        if min == max || self.beyond > 0 {
+            return None;
+        }
+        if unit != Unit::Nanoseconds {
+            return Some(format!("{min}–{max}"));
+        }
+        let min = match (min.split_once(' '), max.split_once(' ')) {
+            (Some((number, own)), Some((_, other))) if own == other => number.to_owned(),
+            (_, Some((_, "s"))) => decimals(self.min as f64 / 1e9, 2),
+            _ => min,
+        };
+        Some(format!("{min}–{max}"))
     }
 }
 

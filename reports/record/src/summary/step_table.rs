@@ -59,7 +59,7 @@ pub struct StepOutcome {
     /// The run that stands for them: the one with the largest effects.
     pub record: Record,
     /// The effects in that run.
-    pub(crate) effects: Vec<Effect>,
+    pub effects: Vec<Effect>,
 }
 
 impl<'a> StepTable<'a> {

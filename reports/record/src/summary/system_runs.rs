@@ -26,6 +26,19 @@ pub enum Metric {
 }
 
 impl Metric {
+    /// The title of the column.
+    pub fn title(self) -> &'static str {
+        match self {
+            Metric::Lost => "writes lost",
+            Metric::Duplicates => "duplicates",
+            Metric::TwoLeaders => "two leaders",
+            Metric::Downtime => "downtime",
+            Metric::Overhead => "bytes per write",
+        }
+    }
+}
+
+impl Metric {
     pub const ALL: [Metric; 5] =
         [Metric::Lost, Metric::Duplicates, Metric::TwoLeaders, Metric::Downtime, Metric::Overhead];
 

@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 
 /// The timed crashes of one role, over the runs of a case.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub(crate) struct RoleCrashes {
+pub struct RoleCrashes {
     pub crashes: u64,
     /// The number of crashes that met a node while it only waited for input.
     pub idle: u64,
@@ -27,11 +27,11 @@ impl RoleCrashes {
     }
 
     /// The number of different steps after which a crash came.
-    pub(crate) fn tested_steps(&self) -> u64 {
+    pub fn tested_steps(&self) -> u64 {
         self.last_steps.len() as u64
     }
 
-    pub(crate) fn were_all_idle(&self) -> bool {
+    pub fn were_all_idle(&self) -> bool {
         self.idle == self.crashes
     }
 
@@ -40,7 +40,7 @@ impl RoleCrashes {
     }
 
     /// Whether the crashes say less about the role than their number suggests.
-    pub(crate) fn tested_little(&self) -> bool {
+    pub fn tested_little(&self) -> bool {
         self.were_most_idle() || self.tested_steps() < self.steps
     }
 }

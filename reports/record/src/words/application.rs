@@ -18,7 +18,7 @@ fn fate(anomaly: &str) -> &str {
 }
 
 /// "1 row of payments lost". `rows` is a count, or a mean of counts.
-pub(crate) fn anomaly_phrase(output: &str, anomaly: &str, rows: f64) -> String {
+pub fn anomaly_phrase(output: &str, anomaly: &str, rows: f64) -> String {
     format!("{} of {output} {}", counted(rows, "row"), fate(anomaly))
 }
 
@@ -84,15 +84,15 @@ pub(crate) fn stuck(application: &Application) -> String {
 }
 
 /// Stands for the work that servers still held, which may be of several kinds.
-pub(crate) const STUCK: &str = "work stuck";
+pub const STUCK: &str = "work stuck";
 
 /// The note on the columns of an output that were not compared.
-pub(crate) fn left_out<'a>(output: &str, columns: impl IntoIterator<Item = &'a String>) -> String {
+pub fn left_out<'a>(output: &str, columns: impl IntoIterator<Item = &'a String>) -> String {
     let columns = list(columns.into_iter().map(|column| format!("`{column}`")).collect());
     format!("not compared in {output}: {columns} (different in runs without faults)")
 }
 
 /// The note on how long a run has waited before it was called held.
-pub(crate) fn waited(quiet_ns: u64) -> String {
+pub fn waited(quiet_ns: u64) -> String {
     format!("waited {} for redeliveries; a later one would not be seen", time(quiet_ns as f64))
 }

@@ -31,7 +31,7 @@ pub fn guarantee_against(anomaly: &str) -> &'static str {
     }
 }
 
-pub(crate) fn unacknowledged_phrase(size: f64) -> String {
+pub fn unacknowledged_phrase(size: f64) -> String {
     format!("{} lost after being acknowledged or read", counted(size, "write"))
 }
 
@@ -90,7 +90,7 @@ pub fn measured_guarantees(record: &Record, history: &History) -> Vec<String> {
 
 /// The measured guarantees that a summary names. Nobody expects a system to invent values or to
 /// confuse offsets, so those checks are named only if they fail.
-pub(crate) fn main_guarantees(measured: &[String]) -> Vec<String> {
+pub fn main_guarantees(measured: &[String]) -> Vec<String> {
     let minor = [kind::UNEXPECTED, kind::OFFSET_CONFLICT].map(guarantee_against);
     let main = measured.iter().filter(|phrase| !minor.contains(&phrase.as_str()));
     let main: Vec<String> = main.cloned().collect();
@@ -202,7 +202,7 @@ pub fn failover(has_happened: bool) -> &'static str {
 }
 
 /// What a reader would miss in the verdict and the numbers of a run.
-pub(crate) fn notes(history: &History) -> Vec<String> {
+pub fn notes(history: &History) -> Vec<String> {
     if history.application.is_some() {
         return history.exits.iter().map(exits).chain(history.notes.iter().cloned()).collect();
     }
@@ -275,7 +275,7 @@ pub fn witness_meaning(history: &History, anomaly: &Anomaly) -> &'static str {
 }
 
 /// The operations of a witness, a line each. Those of a cycle are numbered, and its reasons follow.
-pub(crate) fn witness_lines(anomaly: &Anomaly) -> Vec<String> {
+pub fn witness_lines(anomaly: &Anomaly) -> Vec<String> {
     let name =
         |nth: usize| if anomaly.cycle.is_empty() { String::new() } else { format!("T{nth}: ") };
     let operations = (1..).zip(&anomaly.witness).map(|(nth, step)| name(nth) + &operation(step));
@@ -285,7 +285,7 @@ pub(crate) fn witness_lines(anomaly: &Anomaly) -> Vec<String> {
 }
 
 /// The witnesses of a run's violations: for each its meaning, and then its operations.
-pub(crate) fn evidence(history: &History) -> Vec<String> {
+pub fn evidence(history: &History) -> Vec<String> {
     let mut lines = Vec::new();
     for anomaly in history.violations().filter(|anomaly| !anomaly.witness.is_empty()) {
         lines.push(witness_meaning(history, anomaly).to_owned());

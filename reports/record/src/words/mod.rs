@@ -1,5 +1,5 @@
 //! Phrases for one value or one run: guarantees, times, percentages, counts and findings. The judge
-//! writes its reasons with them, and [`crate::summary`] and [`crate::text`] build on them.
+//! writes its reasons with them, and [`crate::summary`] and `aftermath_terminal` build on them.
 //!
 //! Most of this wording may change. The exceptions are the phrases that records contain and that
 //! reports compare again: [`status`], [`NO_MARKED_HOST`], and the guarantees that a history was
@@ -8,7 +8,7 @@
 //! This layer uses only [`crate::format`], and knows nothing of rows.
 
 pub mod application;
-pub(crate) mod history;
+pub mod history;
 pub mod outcome;
 pub mod step_run;
 mod transactions;
@@ -69,7 +69,7 @@ pub fn status(status: Status) -> &'static str {
 pub const INCOMPLETE: &str = "incomplete";
 
 /// The same with the runs that there are.
-pub(crate) fn incomplete(runs: u64) -> String {
+pub fn incomplete(runs: u64) -> String {
     format!("{INCOMPLETE}: only {} done", plural(runs, "run"))
 }
 
@@ -109,7 +109,7 @@ pub fn happened(record: &Record) -> String {
 }
 
 /// A number of outputs, or a mean: "1 output", "2,000 outputs".
-pub(crate) fn outputs(number: f64) -> String {
+pub fn outputs(number: f64) -> String {
     let number = amount(number);
     format!("{number} output{}", if number == "1" { "" } else { "s" })
 }
@@ -178,7 +178,7 @@ pub fn amount(number: f64) -> String {
 }
 
 /// "1 stale read", "1,200 stale reads".
-pub(crate) fn counted(number: f64, noun: &str) -> String {
+pub fn counted(number: f64, noun: &str) -> String {
     let number = amount(number);
     format!("{number} {noun}{}", if number == "1" { "" } else { "s" })
 }
@@ -435,6 +435,19 @@ pub fn capital(text: &str) -> String {
 /// A noun with its number: "1 run", "2 runs".
 pub fn plural(n: u64, noun: &str) -> String {
     format!("{n} {noun}{}", if n == 1 { "" } else { "s" })
+}
+
+/// Control characters could move the cursor or end a line.
+pub fn clean(text: &str) -> String {
+    valid_markup(&text.replace(char::is_control, " "))
+}
+
+/// Replaces the characters that XML and HTML forbid, with which a viewer may reject a whole file.
+pub fn valid_markup(text: &str) -> String {
+    let is_forbidden = |c: char| {
+        (c.is_control() && !matches!(c, '\t' | '\n' | '\r')) || matches!(c, '\u{fffe}' | '\u{ffff}')
+    };
+    text.replace(is_forbidden, "\u{fffd}")
 }
 
 #[cfg(test)]

@@ -13,7 +13,7 @@ use crate::format::record::{Record, Status};
 const NAMED_FAULTS_MAX: usize = 3;
 
 /// The name of the fault that keeps a reply from its node. Every other fault comes after a point.
-pub(crate) const LOST_REPLY: &str = "lost-reply";
+pub const LOST_REPLY: &str = "lost-reply";
 
 /// How a run with a fault at a step ended. The worst ending comes first.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -51,7 +51,7 @@ impl Ending {
 
 /// One thing that a fault did to a run.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(crate) struct Effect {
+pub struct Effect {
     /// What effects that differ only in their size have in common.
     pub kind: String,
     /// The output of an application that has the effect.
@@ -222,7 +222,7 @@ fn between(fault: &StepFault) -> String {
 }
 
 /// What a fault does to its node, in the past tense.
-pub(crate) fn verb(fault: &str) -> String {
+pub fn verb(fault: &str) -> String {
     match fault {
         "process-crash" => "crashed".to_owned(),
         "power-loss" => "lost power".to_owned(),

@@ -7,12 +7,12 @@ use crate::font;
 use crate::scene::{Anchor, Rect, Scene};
 use crate::sections::case_name;
 use crate::style::{self, INK, LINE, LegendEntry, NORMAL, RED, SMALL, SOFT, TEAL, TEXT};
-use aftermath_record::history_summary::{self, ListedRun};
 use aftermath_record::quantity::Quantity;
 use aftermath_record::record::{Status, Time};
 use aftermath_record::summary::Row;
-use aftermath_record::systems::scenario_title;
 use aftermath_record::words::plural;
+use aftermath_terminal::history_summary::{self, ListedRun};
+use aftermath_terminal::systems::scenario_title;
 use std::collections::BTreeMap;
 
 const ROW: i32 = 36;

@@ -10,11 +10,11 @@ mod witness;
 use super::sequence::sequence;
 use crate::scene::Scene;
 use crate::sections::case_name;
-use aftermath_record::history_summary::{self, witness_meaning};
 use aftermath_record::record::{Computer, Record, Status};
 use aftermath_record::summary::{LINES_MAX, Row};
-use aftermath_record::systems::scenario_title;
 use aftermath_record::words::{self, capital, seed_name};
+use aftermath_terminal::history_summary::{self, witness_meaning};
+use aftermath_terminal::systems::scenario_title;
 use std::cmp::Reverse;
 
 /// The most witnesses of one run that get a picture.

@@ -1,7 +1,7 @@
 //! What the cases of one system come to, in words. The figure and the page both show them.
 
-use aftermath_record::systems::{Group, Line, Metric};
 use aftermath_record::words::plural;
+use aftermath_terminal::systems::{Group, Line, Metric};
 
 /// The worst that happened in any run of a case.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

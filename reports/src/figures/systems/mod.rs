@@ -9,8 +9,8 @@ use crate::axis::Axis;
 use crate::font::{self, Weight};
 use crate::scene::{Anchor, Rect, Scene};
 use crate::style::{self, AGAIN, INK, LINE, LegendEntry, NORMAL, RED, SMALL, SOFT, TEAL, TEXT};
-use aftermath_record::systems::{Group, Metric, Systems};
 use aftermath_record::words::{amount, capital, distinct, plural, time};
+use aftermath_terminal::systems::{Group, Metric, Systems};
 use findings::Harm;
 
 const WIDTH: i32 = 1216;

@@ -2,7 +2,7 @@
 
 use crate::font::{self, Weight};
 use crate::scene::{Anchor, Colour, Scene};
-use aftermath_record::grid::clean;
+use aftermath_record::words::clean;
 
 /// A longer text loses its middle.
 const LINES_MAX: i32 = 4;

@@ -3,7 +3,7 @@
 use super::{MS, assert_near, flink};
 use crate::support::reader::{read, wrong};
 use crate::support::{judge, parse};
-use aftermath_record::text::caveats;
+use aftermath_terminal::caveats;
 
 const START: &str = "strategy.overdue_checkpoint = 'start'";
 

@@ -3,7 +3,7 @@
 use super::{LOSS, MS, PIPELINES, assert_near, disruption, flink, run};
 use crate::support::{judge, parse};
 use aftermath_record::record::{Disruption, Status};
-use aftermath_record::text::caveats;
+use aftermath_terminal::caveats;
 
 const REGION: &str = "strategy.failover = 'region'";
 

@@ -5,12 +5,12 @@ use crate::dataflow::world::machine::FaultHit;
 use crate::dataflow::world::run::RunLog;
 use crate::shrink::explanation::Description;
 use aftermath_core::sorting::sort_by_key;
-use aftermath_record::explain::{Explanation, effects, explain};
 use aftermath_record::record::{Fault, Record};
 use aftermath_record::words::{self, milliseconds, plural};
 use aftermath_scenario::config::{Case, InputConfig, Pace};
 use aftermath_systems::planted_bugs;
 use aftermath_systems::protocol::{Nanos, NodeId, SECOND};
+use aftermath_terminal::explain::{Explanation, effects, explain};
 use std::collections::BTreeMap;
 use std::fmt::Write;
 

@@ -3,8 +3,8 @@
 use crate::subject::activity::Activity;
 use aftermath_core::hosts::{PacketKind, PointKind};
 use aftermath_core::sorting::sort_by_key;
-use aftermath_record::grid::clean;
 use aftermath_record::record::Fault;
+use aftermath_record::words::clean;
 use aftermath_systems::protocol::{MILLISECOND, Nanos};
 
 /// The number of events that are shown before and after the start and the end of a fault.

@@ -9,8 +9,8 @@ use aftermath_core::check::{
 };
 use aftermath_core::workload::{Recorded, Workload};
 use aftermath_record::history::{self, Anomaly, kind};
-use aftermath_record::history_summary::{NO_GAP_IN_A_POLL, SERVES_AGAIN, guarantee_against};
 use aftermath_record::record::{self, Witness};
+use aftermath_record::words::history::{NO_GAP_IN_A_POLL, SERVES_AGAIN, guarantee_against};
 use aftermath_record::words::seconds;
 use std::collections::BTreeMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};

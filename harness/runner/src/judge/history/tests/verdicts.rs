@@ -3,7 +3,8 @@ use aftermath_core::check::Verdict;
 use aftermath_core::hosts::{Exit, HostEnd};
 use aftermath_record::quantity::{Number, Quantity};
 use aftermath_record::summary::Report;
-use aftermath_record::{history_summary, record, words};
+use aftermath_record::{record, words};
+use aftermath_terminal::history_summary;
 
 #[test]
 fn a_clean_failover_holds() {

@@ -1,0 +1,68 @@
+//! Divides the mean recovery time of a row into the phases of its failover.
+//!
+//! Records measure the phases up to R3, which includes any wait for the next window or commit. The
+//! recovery time of the tables does not, so replay and catching up share what is left of it after
+//! the restart. The phases of a row then add up to the number in its table.
+
+use crate::cells;
+use aftermath_record::format::quantity::Quantity;
+use aftermath_record::summary::Row;
+use aftermath_record::summary::measure::Certainty;
+
+/// The phases in their order, with their names.
+pub const PHASES: [(Quantity, &str); 6] = [
+    (Quantity::Down, "machine down"),
+    (Quantity::Detect, "detect"),
+    (Quantity::Redirect, "redirect"),
+    (Quantity::Restore, "restore"),
+    (Quantity::Replay, "replay"),
+    (Quantity::CatchUp, "catch up"),
+];
+
+/// The mean phases of the runs of one row.
+#[derive(Clone, Copy, PartialEq, Debug)]
+pub struct Phases {
+    /// The length of each of [`PHASES`], ns.
+    pub lengths: [f64; PHASES.len()],
+    /// Whether the last phase includes the replay. A transactional sink shows neither of them before
+    /// its next commit, so its outputs do not tell them apart.
+    pub is_joined: bool,
+    /// Whether some run ended before it had caught up.
+    pub is_unfinished: bool,
+}
+
+impl Phases {
+    /// `None` if the row is no stream job, or no run had a failover.
+    pub fn of(row: &Row) -> Option<Phases> {
+        let failovers = row[Quantity::Down].n + row[Quantity::Detect].n;
+        if failovers == 0 || row.is_of_service() || row.history.is_some() {
+            return None;
+        }
+        // A failover that skips a phase spends no time in it, and must lower its mean.
+        let mut lengths = PHASES.map(|(phase, _)| {
+            let share = row[phase].n.min(failovers) as f64 / failovers as f64;
+            row[phase].mean().unwrap_or(0.0) * share
+        });
+        let recovery = cells::extent(row, Quantity::NormalAgain);
+        let mut is_joined = false;
+        let is_unfinished = row[Quantity::CaughtUp].is_incomplete();
+        // With several faults, the phases are of the last one and the recovery time of the longest.
+        let is_of_same_runs = failovers == row.runs && row.recovered_again == 0;
+        if let Some(total) = recovery
+            && total.certainty == Certainty::Exact
+            && is_of_same_runs
+        {
+            let [restart @ .., replay, catch_up] = &mut lengths;
+            let rest = (total.mean - restart.iter().sum::<f64>()).max(0.0);
+            is_joined = row.commits();
+            *replay = if is_joined { 0.0 } else { replay.min(rest) };
+            *catch_up = rest - *replay;
+        }
+        Some(Phases { lengths, is_joined, is_unfinished })
+    }
+
+    /// The time from the fault until the job has caught up, ns.
+    pub fn total(&self) -> f64 {
+        self.lengths.iter().sum()
+    }
+}

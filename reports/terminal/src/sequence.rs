@@ -1,0 +1,187 @@
+//! What a node did around a fault at a step, in the order of time. The figure of a sequence diagram
+//! draws these entries, and [`as_text`] lists those next to the faults.
+
+use aftermath_record::format::history::History;
+use aftermath_record::format::program_steps::{PointAction, ShownPoint, StepFault};
+use aftermath_record::format::record::{Fault, Record};
+use aftermath_record::words::step_run::{LOST_REPLY, verb};
+use aftermath_record::words::time;
+use unicode_width::UnicodeWidthStr;
+
+/// The entries on each side of a fault that the text shows.
+const CONTEXT: usize = 4;
+/// The most events in a sequence. A node that keeps exiting has hundreds.
+const EVENTS_MAX: usize = 8;
+
+/// One line of a sequence diagram.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Entry<'a> {
+    /// The time from the first fault at a step, with its sign: "−1.2 ms".
+    pub when: String,
+    pub node: &'a str,
+    pub kind: EntryKind<'a>,
+    /// The name of a point, or what happened to the node: "XACK orders", "crashed".
+    pub text: String,
+    at_ns: u64,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum EntryKind<'a> {
+    /// The node sent something to this host.
+    Send(&'a str),
+    /// The node received something from this host.
+    Receive(&'a str),
+    /// This host sent a reply, which a fault kept from the node.
+    LostReply(&'a str),
+    /// The node changed or synced a file.
+    File,
+    /// A fault started at the point before this entry.
+    Fault,
+    /// Something else happened to the node, such as an exit or a restart.
+    Event,
+}
+
+impl<'a> EntryKind<'a> {
+    /// The other host of a message.
+    pub fn peer(self) -> Option<&'a str> {
+        match self {
+            EntryKind::Send(peer) | EntryKind::Receive(peer) | EntryKind::LostReply(peer) => {
+                Some(peer)
+            }
+            EntryKind::File | EntryKind::Fault | EntryKind::Event => None,
+        }
+    }
+}
+
+impl<'a> Entry<'a> {
+    fn new(at_ns: u64, node: &'a str, kind: EntryKind<'a>, text: String) -> Entry<'a> {
+        Entry { when: String::new(), node, kind, text, at_ns }
+    }
+}
+
+/// The entries of a run; none if it has no fault at a step, or no points.
+pub fn entries(record: &Record) -> Vec<Entry<'_>> {
+    let Some(history) = record.history.as_deref() else { return Vec::new() };
+    let steps = &history.steps;
+    let (Some(first_fault), Some(first_point)) = (steps.faults.first(), steps.points.first())
+    else {
+        return Vec::new();
+    };
+    let mut entries: Vec<Entry> =
+        steps.points.iter().map(|point| of_point(point, &steps.faults)).collect();
+    for fault in &steps.faults {
+        let text = match &fault.target {
+            Some(target) => format!("triggered {} of {target}", fault.fault),
+            None => verb(&fault.fault),
+        };
+        entries.push(Entry::new(fault.at_ns, &fault.node, EntryKind::Fault, text));
+        if fault.target.is_none() {
+            entries.extend(injected_for(fault, record).and_then(healing));
+        }
+    }
+    entries.extend(events(history, first_point.at_ns));
+    // The sort is stable, so a fault stays behind its point, which has the same time.
+    entries.sort_by_key(|entry| entry.at_ns);
+    for entry in &mut entries {
+        entry.when = offset(entry.at_ns, first_fault.at_ns);
+    }
+    entries
+}
+
+fn of_point<'a>(point: &'a ShownPoint, faults: &[StepFault]) -> Entry<'a> {
+    let is_lost = faults.iter().any(|fault| {
+        fault.fault == LOST_REPLY && fault.node == point.node && fault.at_ns == point.at_ns
+    });
+    let peer = point.peer.as_deref().unwrap_or("another host");
+    let kind = match point.action {
+        PointAction::Send => EntryKind::Send(peer),
+        PointAction::Receive if is_lost => EntryKind::LostReply(peer),
+        PointAction::Receive => EntryKind::Receive(peer),
+        PointAction::File => EntryKind::File,
+    };
+    Entry::new(point.at_ns, &point.node, kind, point.text.clone())
+}
+
+/// The record's entry for a fault at a step, which also says when the fault ended.
+fn injected_for<'a>(fault: &StepFault, record: &'a Record) -> Option<&'a Fault> {
+    let same_kind = record.faults.iter().filter(|injected| injected.kind == fault.fault);
+    let same_node = same_kind.filter(|injected| injected.node == fault.node);
+    same_node.min_by_key(|injected| injected.at_ns.abs_diff(fault.at_ns))
+}
+
+/// The end of a fault that lasts.
+fn healing(fault: &Fault) -> Option<Entry<'_>> {
+    let text = match &*fault.kind {
+        LOST_REPLY => return None,
+        "process-crash" | "power-loss" | "machine-loss" => "was restarted".to_owned(),
+        "pause" => "resumed".to_owned(),
+        other => format!("no longer had {other}"),
+    };
+    Some(Entry::new(fault.healed_ns, &fault.node, EntryKind::Event, text))
+}
+
+/// The events of the shown nodes from `from_ns` on. They end with the last point, unless none
+/// follows the last fault: then they may say why.
+fn events(history: &History, from_ns: u64) -> Vec<Entry<'_>> {
+    let steps = &history.steps;
+    let last_fault_ns = steps.faults.last().map_or(0, |fault| fault.at_ns);
+    let last_point_ns = steps.points.last().map_or(0, |point| point.at_ns);
+    let until_ns = if last_point_ns > last_fault_ns { last_point_ns } else { u64::MAX };
+    let mut entries = Vec::new();
+    for event in &history.events {
+        let is_shown_node = steps.faults.iter().any(|fault| fault.node == event.node);
+        if is_shown_node && (from_ns..=until_ns).contains(&event.at_ns) {
+            let text = event.what.lines().next().unwrap_or_default().to_owned();
+            entries.push(Entry::new(event.at_ns, &event.node, EntryKind::Event, text));
+        }
+    }
+    entries.truncate(EVENTS_MAX);
+    entries
+}
+
+fn offset(at_ns: u64, origin_ns: u64) -> String {
+    let sign = match at_ns.cmp(&origin_ns) {
+        std::cmp::Ordering::Less => "−",
+        std::cmp::Ordering::Equal => "",
+        std::cmp::Ordering::Greater => "+",
+    };
+    format!("{sign}{}", time(at_ns.abs_diff(origin_ns) as f64))
+}
+
+/// The entries next to the faults of a run, one line each, with "…" where some are left out.
+pub fn as_text(record: &Record) -> Vec<String> {
+    let entries = entries(record);
+    let shown: Vec<Option<&Entry>> =
+        (0..entries.len()).map(|at| is_near_fault(&entries, at).then(|| &entries[at])).collect();
+    let time_width = shown.iter().flatten().map(|entry| entry.when.width()).max().unwrap_or(0);
+    let mut lines = Vec::new();
+    let mut follows_gap = false;
+    for entry in shown {
+        let Some(entry) = entry else {
+            follows_gap = !lines.is_empty();
+            continue;
+        };
+        if std::mem::take(&mut follows_gap) {
+            lines.push(format!("{:>time_width$}", "…"));
+        }
+        lines.push(format!("{:>time_width$}  {}", entry.when, line(entry)));
+    }
+    lines
+}
+
+fn is_near_fault(entries: &[Entry], at: usize) -> bool {
+    let near = &entries[at.saturating_sub(CONTEXT)..entries.len().min(at + CONTEXT + 1)];
+    near.iter().any(|entry| entry.kind == EntryKind::Fault)
+}
+
+fn line(entry: &Entry) -> String {
+    let Entry { node, text, .. } = entry;
+    match entry.kind {
+        EntryKind::Send(peer) => format!("{node} → {peer}: {text}"),
+        EntryKind::Receive(peer) => format!("{node} ← {peer}: {text}"),
+        EntryKind::LostReply(peer) => format!("{node} ✕ {peer}: {text}"),
+        EntryKind::File => format!("{node}: {text}"),
+        EntryKind::Fault => format!("✕ {node} {text}"),
+        EntryKind::Event => format!("{node} {text}"),
+    }
+}

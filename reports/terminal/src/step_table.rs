@@ -1,0 +1,280 @@
+//! The words for a table of steps: its headline, its cells, its findings and what was not tried.
+//! The terminal, Markdown, JUnit and the page all use them.
+
+use crate::history_summary::late_note;
+use aftermath_record::format::history::kind;
+use aftermath_record::format::record::Status;
+use aftermath_record::summary::row::Row;
+use aftermath_record::summary::step_table::{StepCell, StepOutcome, StepRow, StepTable, columns};
+use aftermath_record::words::step_run::{self, Ending};
+use aftermath_record::words::{self, distinct, list, plural};
+use serde::Serialize;
+use std::fmt;
+
+/// The title of the rows with two faults.
+pub const PAIRS_TITLE: &str = "a second fault during the recovery, by the step of that fault";
+
+/// The most notes of the runs with faults that a table shows.
+const NOTES_MAX: usize = 6;
+
+/// One line of a cell. The sign carries the meaning; a colour only repeats it.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize)]
+pub struct Mark {
+    pub sign: char,
+    /// "1 lost (1 of 2 runs)"; empty if the fault does not apply.
+    pub words: String,
+    /// As [`aftermath_record::words::outcome::Badge::class`].
+    pub class: &'static str,
+}
+
+impl Mark {
+    fn of_ending(ending: Ending, words: String) -> Mark {
+        let (sign, class) = match ending {
+            Ending::Broken => ('✕', "fewer"),
+            Ending::Stuck => ('?', "wrong"),
+            Ending::Inconclusive => ('?', "none"),
+            Ending::Allowed => ('+', "more"),
+            Ending::Held => ('=', "same"),
+        };
+        Mark { sign, words, class }
+    }
+
+    fn not_run(words: String) -> Mark {
+        Mark { sign: '○', words, class: "none" }
+    }
+}
+
+impl fmt::Display for Mark {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if self.words.is_empty() {
+            write!(f, "{}", self.sign)
+        } else {
+            write!(f, "{}\u{a0}{}", self.sign, self.words)
+        }
+    }
+}
+
+/// The signs of cells, each with its meaning.
+const SIGNS: [(char, &str); 6] = [
+    ('✕', "broken"),
+    ('?', "inconclusive"),
+    ('+', "allowed by the claim"),
+    ('=', "held"),
+    ('○', "not run"),
+    ('-', "does not apply"),
+];
+
+/// The lines of a cell; `None` is a fault that does not apply to the step. A cell says "held" only
+/// if all of its planned runs did.
+pub fn marks(cell: Option<&StepCell>) -> Vec<Mark> {
+    let Some(cell) = cell else {
+        return vec![Mark { sign: '-', words: String::new(), class: "none" }];
+    };
+    if cell.planned == 0 {
+        return vec![Mark::not_run("not\u{a0}tried".to_owned())];
+    }
+    let mut marks = Vec::new();
+    for outcome in &cell.outcomes {
+        if outcome.ending != Ending::Held {
+            let effects = list(outcome.effects.iter().map(|effect| effect.short.clone()).collect());
+            marks.push(Mark::of_ending(outcome.ending, effects + &share(outcome.runs, cell)));
+        } else if outcome.runs == cell.planned {
+            marks.push(Mark::of_ending(Ending::Held, "held".to_owned()));
+        }
+    }
+    if cell.missing_runs() > 0 {
+        marks.push(Mark::not_run(format!("not\u{a0}run{}", share(cell.missing_runs(), cell))));
+    }
+    marks
+}
+
+/// " (1 of 2 runs)"; nothing if it is all runs of the cell.
+fn share(runs: u64, cell: &StepCell) -> String {
+    if runs == cell.planned {
+        return String::new();
+    }
+    format!(" ({runs}\u{a0}of\u{a0}{}\u{a0}runs)", cell.planned)
+}
+
+/// The lines of a cell as one text.
+pub fn cell_text(cell: Option<&StepCell>) -> String {
+    let lines: Vec<String> = marks(cell).iter().map(Mark::to_string).collect();
+    lines.join("; ")
+}
+
+/// How often a step came without faults.
+pub fn count_text(row: &StepRow) -> String {
+    row.count.map_or_else(|| "-".to_owned(), |count| words::amount(count as f64))
+}
+
+/// The meanings of the signs that a table uses: "✕ broken, = held".
+pub fn legend(table: &StepTable) -> String {
+    let mut used = Vec::new();
+    for rows in [&table.singles, &table.pairs] {
+        for fault in columns(rows) {
+            used.extend(rows.iter().flat_map(|row| marks(row.cell(fault))).map(|mark| mark.sign));
+        }
+    }
+    let signs = SIGNS.iter().filter(|(sign, _)| used.contains(sign));
+    let entries: Vec<String> =
+        signs.map(|(sign, words)| format!("{sign} {words}").replace(' ', "\u{a0}")).collect();
+    entries.join(", ")
+}
+
+/// The sentence about the swept cases of a scenario.
+pub(crate) fn headline_of_cases(rows: &[Row]) -> String {
+    let tables: Vec<StepTable> = rows.iter().filter_map(Row::step_table).collect();
+    if let [table] = &tables[..] {
+        return headline(table);
+    }
+    let verdicts: Vec<&str> = tables.iter().map(verdict).collect();
+    let mut counts = Vec::new();
+    for word in ["broken", "inconclusive", words::INCOMPLETE, "held"] {
+        let count = verdicts.iter().filter(|verdict| **verdict == word).count();
+        if count > 0 {
+            counts.push(format!("{count} {word}"));
+        }
+    }
+    format!("{} swept step by step: {}.", plural(tables.len() as u64, "case"), list(counts))
+}
+
+/// The verdict on a swept case in one word.
+fn verdict(table: &StepTable) -> &'static str {
+    match table.status() {
+        Status::Inconclusive if table.is_incomplete() => words::INCOMPLETE,
+        status => words::status(status),
+    }
+}
+
+/// "21 runs at 4 steps of worker: 2 broken, 1 stuck and 18 held."
+pub fn headline(table: &StepTable) -> String {
+    let planned = table.runs().saturating_add(table.missing_runs());
+    if planned == 0 {
+        return "No fault was tried at any step, so the sweep has tested nothing.".to_owned();
+    }
+    let held = table.count(Ending::Held) + table.count(Ending::Allowed);
+    let counts = [
+        (table.count(Ending::Broken), "broken"),
+        (table.count(Ending::Stuck), "stuck"),
+        (table.count(Ending::Inconclusive), "inconclusive"),
+        (table.missing_runs(), "not run"),
+        (held, "held"),
+    ];
+    let counts = counts.iter().filter(|(count, _)| *count > 0);
+    let mut endings = list(counts.map(|(count, word)| format!("{count} {word}")).collect());
+    if table.status() == Status::Held && planned > 1 {
+        endings = "all held".to_owned();
+    }
+    let opening = if table.is_incomplete() { "Incomplete. " } else { "" };
+    let runs = plural(planned, "run");
+    format!("{opening}{runs} at {}: {endings}{}.", scope(table), allowed(table))
+}
+
+/// "4 steps of worker and 7 steps of a recovery".
+fn scope(table: &StepTable) -> String {
+    let singles = (!table.singles.is_empty()).then(|| steps_of_roles(&table.singles));
+    let pairs = (!table.pairs.is_empty())
+        .then(|| format!("{} of a recovery", plural(table.pairs.len() as u64, "step")));
+    list(singles.into_iter().chain(pairs).collect())
+}
+
+/// "4 steps of worker", or "3 of the 4 steps of worker" if an option has left some out.
+fn steps_of_roles(rows: &[StepRow]) -> String {
+    let tried = rows.iter().filter(|row| row.cells.iter().any(|cell| cell.planned > 0)).count();
+    let steps = plural(rows.len() as u64, "step");
+    let roles = list(distinct(rows.iter().map(|row| row.role.to_owned())));
+    if tried < rows.len() {
+        format!("{tried} of the {steps} of {roles}")
+    } else {
+        format!("{steps} of {roles}")
+    }
+}
+
+/// " (3 with duplicates that the claim allows)"; nothing if no run is such.
+fn allowed(table: &StepTable) -> String {
+    let outcomes = table.cells().flat_map(|cell| &cell.outcomes);
+    let outcomes = outcomes.filter(|outcome| outcome.ending == Ending::Allowed);
+    let mut effects = outcomes.flat_map(|outcome| &outcome.effects);
+    let only_duplicates = effects.all(|effect| effect.kind == kind::DUPLICATED);
+    let noun = if only_duplicates { "duplicates" } else { "anomalies" };
+    match table.count(Ending::Allowed) {
+        0 => String::new(),
+        runs => format!(" ({runs} with {noun} that the claim allows)"),
+    }
+}
+
+/// A finding: "✕ crashed after XACK orders, before INSERT payments: value 7 lost".
+pub fn finding(outcome: &StepOutcome) -> Mark {
+    Mark::of_ending(outcome.ending, step_run::finding(&outcome.record).unwrap_or_default())
+}
+
+/// What the sentence of a finding leaves open: the first reason of a run that has no anomaly to
+/// name, such as one whose node failed.
+pub fn reason(outcome: &StepOutcome) -> Option<&str> {
+    let record = &outcome.record;
+    let has_violation = record.history.as_ref()?.violations().next().is_some();
+    record.reasons.first().filter(|_| !has_violation).map(String::as_str)
+}
+
+/// What "held" means in a table, and what else its reader should know.
+pub fn notes(row: &Row, table: &StepTable) -> Vec<String> {
+    let mut notes = Vec::new();
+    if let Some(record) = table.first_run
+        && let Some(history) = record.history.as_deref()
+    {
+        let measured = words::history::measured_guarantees(record, history);
+        notes.push(format!("checked in each run: {}", measured.join(", ")));
+        let of_first_run = words::history::notes(history).into_iter();
+        notes.extend(of_first_run.map(|note| format!("without faults: {note}")));
+    }
+    for (note, runs) in table.notes.iter().take(NOTES_MAX) {
+        notes.push(format!("in {}: {note}", plural(*runs, "run")));
+    }
+    notes.extend(late_note(row));
+    if table.unrepeated > 0 {
+        let runs = plural(table.unrepeated, "run");
+        notes.push(format!("{runs} did not repeat from the same seed, so a replay may differ"));
+    }
+    notes
+}
+
+/// Everything that a sweep did not try, as clauses: the runs that its table lacks, and then what
+/// it [left out](left_out).
+pub fn not_tried(table: &StepTable) -> Vec<String> {
+    let mut clauses = Vec::new();
+    let missing = table.missing_runs() - table.missing_pairs;
+    if missing > 0 {
+        let runs = plural(missing, "planned run");
+        clauses.push(format!("{runs} without a record (○): {WHY_MISSING}"));
+    }
+    if table.untried_cells() > 0 {
+        let cells = plural(table.untried_cells(), "cell");
+        clauses.push(format!("{cells} of the table (○), for which the options left no run"));
+    }
+    clauses.extend(left_out(table));
+    clauses
+}
+
+const WHY_MISSING: &str = "the sweep was interrupted, limited, or split into shards";
+
+/// What a sweep did not try and no cell shows, as clauses.
+pub fn left_out(table: &StepTable) -> Vec<String> {
+    let mut clauses = Vec::new();
+    if table.missing_pairs > 0 {
+        let runs = plural(table.missing_pairs, "planned run");
+        clauses.push(format!("{runs} with a second fault: {WHY_MISSING}"));
+    }
+    if table.lacks_plan {
+        clauses.push(
+            "an unknown number of runs: the records lack the sweep's first run, which has its plan"
+                .to_owned(),
+        );
+    }
+    clauses.extend(table.left_out.iter().cloned());
+    clauses
+}
+
+/// The rows of each role, in their order.
+pub fn by_role<'r, 'a>(rows: &'r [StepRow<'a>]) -> impl Iterator<Item = &'r [StepRow<'a>]> {
+    rows.chunk_by(|row, next| row.role == next.role)
+}

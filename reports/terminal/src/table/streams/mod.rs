@@ -1,0 +1,178 @@
+//! The results of a stream job for the terminal: one line of numbers for each strategy, and below
+//! them the guarantees and whatever can change the choice. The page has the rest.
+//!
+//! ```text
+//!                     lost  duplicates   wrong  downtime  recovery  overhead
+//! amnesia              805           0  13,010    289 ms     never       0 %
+//! passive-standby        0       1,323       0    359 ms    540 ms      69 %
+//! active-standby         0         843       0    286 ms    313 ms     100 %
+//!
+//! All but amnesia: at least once, and exactly once if the sink deduplicates.
+//! ```
+
+mod numbers;
+mod sinks;
+#[cfg(test)]
+mod tests;
+
+use super::text::{LINES_MAX, left_out, paragraph};
+use crate::caveats::{self, names};
+use crate::grid::{BOLD, Cell, DIM, clean, paint};
+use crate::screen::Screen;
+use crate::systems::scenario_title;
+use crate::worst::{self, WorstRun};
+use crate::{cells, headline, remarks};
+use aftermath_record::format::quantity::Quantity;
+use aftermath_record::summary::overview::Overview;
+use aftermath_record::summary::{Report, Row};
+use aftermath_record::words::outcome::Delivery;
+use aftermath_record::words::{self, plural};
+
+/// Rows that have something in common.
+struct Group<'a, T> {
+    shared: T,
+    rows: Vec<&'a Row>,
+}
+
+/// `rows` are those of one scenario.
+pub(super) fn render(report: &Report, rows: &[Row], screen: Screen) -> String {
+    let colour = screen.colour;
+    let plain = sinks::plain_rows(report, rows);
+    let shown = plain.as_deref().unwrap_or(rows);
+    let overview = Overview::in_one_column(shown, LINES_MAX);
+    let mut text = format!("{}\n\n", heading(rows, colour));
+    text += &numbers::tables(report, &overview, shown, screen);
+    text += &left_out(&overview);
+    text.push('\n');
+    text += &verdicts(report, rows, colour);
+    for sentence in guarantees(shown, rows, plain.is_some()) {
+        text += &paragraph(&sentence, 2, BOLD, colour);
+    }
+    if let Some(verdicts) = headline::drawn_verdicts(rows) {
+        text += &paragraph(&verdicts, 2, "", colour);
+    }
+    text += &caveats::as_text(&remarks::decisive(rows));
+    text += &notes(rows, colour);
+    text + &worst_run(shown, colour)
+}
+
+/// "flights: 200 runs with a lost machine, 21,989 outputs each; numbers are means". The number of
+/// outputs is there to put lost, duplicated and wrong ones into proportion.
+fn heading(rows: &[Row], colour: bool) -> String {
+    let name = paint(&clean(&scenario_title(rows)), BOLD, colour);
+    let runs: u64 = rows.iter().map(|row| row.runs).sum();
+    let mut text = format!("{name}: {}", plural(runs, "run"));
+    if let Some(faults) = headline::faults(rows) {
+        text += &format!(" {}", clean(&faults));
+    }
+    let expected = rows[0][Quantity::Expected].max;
+    let is_common = |row: &Row| {
+        row[Quantity::Expected].min == expected && row[Quantity::Expected].max == expected
+    };
+    let is_harmed = rows.iter().any(|row| !row.harms().is_empty());
+    if is_harmed && expected > 0 && rows.iter().all(is_common) {
+        let each = if runs > 1 { " each" } else { "" };
+        text += &format!(", {}{each}", words::outputs(expected as f64));
+    }
+    if worst::is_partial(rows) {
+        text += "; means over the instants that were tried, which may not include the worst";
+    } else if rows.iter().any(|row| row.stepping.is_some()) {
+        text += "; means over one cycle";
+    } else if rows.iter().any(|row| row.runs > 1) {
+        text += "; numbers are means";
+    }
+    text
+}
+
+/// Explains the sign before each row that did not simply hold: "✕ broken: amnesia".
+fn verdicts(report: &Report, rows: &[Row], colour: bool) -> String {
+    let mut text = String::new();
+    for group in grouped(rows, |row| numbers::mark(report, row)) {
+        let cell = Cell::of_class(group.shared.to_string(), group.shared.class);
+        let line = format!("{}: {}", cell.text, names(&group.rows, rows));
+        text += &paragraph(&line, 2, cell.style, colour);
+    }
+    text
+}
+
+/// One sentence for each guarantee that the `shown` rows had in their worst run. If `is_merged`,
+/// each of them also stands for its twin among `all` rows.
+fn guarantees(shown: &[Row], all: &[Row], is_merged: bool) -> Vec<String> {
+    let mut groups = grouped(shown, |row| {
+        let twin = sinks::deduplicating_twin(row, all).filter(|_| is_merged);
+        Some(guarantee(row, twin))
+    });
+    groups.sort_by_key(|group| std::cmp::Reverse(group.rows.len()));
+    let mut sentences = Vec::new();
+    for Group { shared, rows } in &groups {
+        let others: Vec<&Row> = shown.iter().filter(|row| !rows.contains(row)).collect();
+        sentences.push(if shown.len() == 1 {
+            format!("{}.", words::capital(shared))
+        } else if others.is_empty() {
+            format!("All: {shared}.")
+        } else if rows.len() > 2 * others.len() {
+            format!("All but {}: {shared}.", names(&others, shown))
+        } else {
+            format!("{}: {shared}.", names(rows, shown))
+        });
+    }
+    sentences
+}
+
+/// "at least once, and exactly once if the sink deduplicates".
+fn guarantee(row: &Row, twin: Option<&Row>) -> String {
+    let outcome = row.outcome();
+    let mut parts = Vec::new();
+    if !outcome.wrong || !matches!(outcome.delivery, Delivery::ExactlyOnce | Delivery::NoEffect) {
+        parts.push(outcome.delivery.badge().words.to_owned());
+    }
+    if let Some(twin) = twin.filter(|twin| twin.outcome() != outcome) {
+        let delivery = twin.outcome().delivery;
+        let is_right = !outcome.wrong && delivery == Delivery::ExactlyOnce;
+        let words = if is_right { delivery.badge().words } else { "no duplicates" };
+        parts.push(format!("{words} if the sink deduplicates"));
+    }
+    if outcome.wrong {
+        let words = if cells::stays_wrong(row) { "values stay wrong" } else { "wrong values" };
+        parts.push(words.to_owned());
+    }
+    parts.join(", and ")
+}
+
+/// Each note once, after the names of the rows that have it.
+fn notes(rows: &[Row], colour: bool) -> String {
+    let mut text = String::new();
+    for group in grouped(rows, cells::notes) {
+        let note = remarks::about(&group.rows, rows, &group.shared);
+        text += &paragraph(&format!("* {note}"), 2, DIM, colour);
+    }
+    text
+}
+
+/// The command for the longest downtime, if the table shows worst cases.
+fn worst_run(rows: &[Row], colour: bool) -> String {
+    let runs = rows.iter().filter_map(WorstRun::of);
+    let Some(run) = runs.max_by(|a, b| a.downtime.worst.total_cmp(&b.downtime.worst)) else {
+        return String::new();
+    };
+    let sentence =
+        format!("To replay the {}, {}:", worst::downtime_name(rows), run.downtime.worst_text());
+    paragraph(&sentence, 2, "", colour) + &paragraph(run.replay, 4, "", colour)
+}
+
+/// Groups the rows by each of their keys, in the order in which the keys first occur.
+fn grouped<'a, T: PartialEq, Keys: IntoIterator<Item = T>>(
+    rows: &'a [Row],
+    keys: impl Fn(&Row) -> Keys,
+) -> Vec<Group<'a, T>> {
+    let mut groups: Vec<Group<T>> = Vec::new();
+    for row in rows {
+        for key in keys(row) {
+            match groups.iter_mut().find(|group| group.shared == key) {
+                Some(group) => group.rows.push(row),
+                None => groups.push(Group { shared: key, rows: vec![row] }),
+            }
+        }
+    }
+    groups
+}

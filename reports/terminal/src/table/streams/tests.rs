@@ -1,0 +1,168 @@
+//! Which rows share a line, and what stands beside and below the numbers.
+
+use super::*;
+use crate::sample;
+use aftermath_record::format::record::{Disruption, Record, Status, Time, ValueClass};
+
+/// The results at 80 columns.
+fn text(records: &[Record]) -> String {
+    let report = Report::of(records, &[]);
+    let text = Screen::PIPE.fit(&render(&report, &report.rows, Screen::PIPE));
+    assert!(text.lines().all(|line| line.chars().count() <= 80), "{text}");
+    text
+}
+
+/// The lines of a text, with single spaces.
+fn lines(text: &str) -> Vec<String> {
+    text.lines().map(|line| line.split_whitespace().collect::<Vec<_>>().join(" ")).collect()
+}
+
+#[track_caller]
+fn assert_has(records: &[Record], wanted: &[&str]) {
+    let text = text(records);
+    for line in wanted {
+        assert!(lines(&text).iter().any(|found| found == line), "no `{line}` in\n{text}");
+    }
+}
+
+fn crashed(case: &str, strategy: &str, seed: u64) -> Record {
+    let mut record = sample::record("s", case, strategy, seed);
+    record.faults.push(sample::crash(300, Some(400)));
+    record
+}
+
+/// Four strategies at a plain and at a deduplicating sink. Strategy `a` loses outputs.
+fn two_sinks() -> Vec<Record> {
+    let mut records = Vec::new();
+    for (case, reads) in [("log", "every-write"), ("table", "idempotent")] {
+        for strategy in ["a", "b", "c", "d"] {
+            let mut record = crashed(case, strategy, 0);
+            record.setting.insert("sink".to_owned(), vec![format!("reads = \"{reads}\"")]);
+            if strategy == "a" {
+                record.counts.lost = 7;
+            } else if case == "log" {
+                record.counts.duplicates = 60;
+            }
+            records.push(record);
+        }
+    }
+    records
+}
+
+#[test]
+fn two_sinks_share_the_line_of_a_strategy() {
+    assert_eq!(
+        lines(&text(&two_sinks())),
+        [
+            "s: 8 runs with a crashed process, 800 outputs each",
+            "",
+            "lost duplicates wrong downtime recovery overhead",
+            "a 7 0 0 310 ms 400 ms 0 %",
+            "b 0 60 0 310 ms 400 ms 0 %",
+            "c 0 60 0 310 ms 400 ms 0 %",
+            "d 0 60 0 310 ms 400 ms 0 %",
+            "",
+            "All but a: at least once, and exactly once if the sink deduplicates.",
+            "a: at most once.",
+        ]
+    );
+}
+
+#[test]
+fn cases_that_differ_in_anything_else_keep_their_own_lines() {
+    let changes: [fn(&mut Record); 7] = [
+        |record| record.counts.lost = 1,
+        |record| record.counts.wrong = 1,
+        |record| record.counts.duplicates = 1,
+        |record| record.status = Status::Broken,
+        |record| record.faults[0] = sample::crash(300, Some(404)),
+        |record| record.overhead.bytes_per_hop_ppm = 10_000,
+        |record| record.setting.get_mut("timing").unwrap().push("redirect = \"1s\"".to_owned()),
+    ];
+    for change in changes {
+        let mut records = two_sinks();
+        change(&mut records[7]);
+        assert_has(&records, &["log", "table"]);
+        assert!(!text(&records).contains("if the sink deduplicates"));
+    }
+}
+
+#[test]
+fn broken_and_inconclusive_rows_have_a_sign_and_no_zeros_without_evidence() {
+    let mut records = ["good", "bad", "silent"].map(|strategy| crashed("c", strategy, 0));
+    records[1].status = Status::Broken;
+    records[1].counts.lost = 2;
+    records[2].status = Status::Inconclusive;
+    records[2].counts.delivered = 0;
+    records[2].faults.clear();
+    assert_has(
+        &records,
+        &[
+            "good 0 0 0 310 ms 400 ms 0 %",
+            "✕ bad 2 0 0 310 ms 400 ms 0 %",
+            "? silent - - - - - -",
+            "✕ broken: bad",
+            "? inconclusive: silent",
+            "silent: no guarantee shown.",
+        ],
+    );
+}
+
+#[test]
+fn a_mean_includes_the_runs_with_zero_and_does_not_hide_the_worst() {
+    let mut records: Vec<Record> = (0..10).map(|seed| crashed("c", "a", seed)).collect();
+    for record in &mut records {
+        record.faults[0].recovery.as_mut().unwrap().disruption = Some(Disruption::NONE);
+    }
+    let time = Time::Ns(300_000_000_000);
+    records[6].faults[0].recovery.as_mut().unwrap().disruption =
+        Some(Disruption { downtime: time, recovery_time: time, affected: 9, due: 9 });
+    records[6].counts.duplicates = 50;
+    assert_has(
+        &records,
+        &[
+            "a 0 5 / 50 0 30 s / 300 s 30 s / 300 s 0 %",
+            "To replay the worst downtime, 300 s:",
+            "aftermath run s.toml --case c -s a --seed 6",
+        ],
+    );
+}
+
+#[test]
+fn catching_up_and_wrong_values_are_two_facts() {
+    let mut record = crashed("c", "a", 0);
+    record.counts.duplicates = 5;
+    record.counts.wrong = 9;
+    record.observed.value = ValueClass::Diverges;
+    assert_has(
+        &[record],
+        &[
+            "a 0 5 9 310 ms 400 ms ≠ 0 %",
+            "At least once, and values stay wrong.",
+            "* caught up after 400 ms, but values stay wrong (≠)",
+        ],
+    );
+}
+
+#[test]
+fn an_overhead_that_depends_on_the_seed_has_its_range() {
+    let mut records = [0, 1].map(|seed| crashed("c", "a", seed));
+    records[0].overhead.bytes_per_hop_ppm = 200_000;
+    records[1].overhead.bytes_per_hop_ppm = 1_200_000;
+    assert_has(&records, &["! overhead varies by seed, from 20 % to 120 % (mean 70 %)"]);
+}
+
+#[test]
+fn the_headline_of_rows_with_one_outcome_says_how_they_differ() {
+    let mut records = ["often", "seldom"].map(|case| crashed(case, "a", 0));
+    records[0].overhead.bytes_per_hop_ppm = 900_000;
+    records[1].overhead.bytes_per_hop_ppm = 100_000;
+    records[1].faults[0] = sample::crash(300, Some(2_000));
+    let (first, second) = headline::headline(&Report::of(&records, &[]).rows);
+    assert_eq!(
+        first,
+        "With a crashed process, the mean recovery time ranges from 400 ms (often) to 2 s \
+         (seldom), and the network overhead is between 10 % and 90 %."
+    );
+    assert_eq!(second.unwrap(), "Both cases delivered every output exactly once.");
+}
