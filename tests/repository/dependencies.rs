@@ -72,6 +72,17 @@ fn the_models_use_only_the_public_api() {
 fn backends_do_not_depend_on_the_runner() {
     for backend in ["aftermath-queue", "aftermath-real", "aftermath-service"] {
         let crates = crates(backend);
-        assert!(!ours(&crates).contains(&"runner"), "{backend}: {crates:?}");
+        for name in ["judge", "runner"] {
+            assert!(!ours(&crates).contains(&name), "{backend}: {crates:?}");
+        }
+    }
+}
+
+#[test]
+fn only_dataflows_are_planned_and_judged_with_the_code_for_dataflows() {
+    // Without its feature `dataflows`, the runner still has the judge of applications.
+    for package in ["aftermath-judge", "aftermath-runner", "aftermath-sim"] {
+        let crates = crates(package);
+        assert!(!ours(&crates).contains(&"streams"), "{package}: {crates:?}");
     }
 }

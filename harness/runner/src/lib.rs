@@ -7,16 +7,18 @@
 //!
 //! A [`subject`] hides which kind of case goes through this chain. [`explore`] runs subjects for
 //! many seeds, and [`shrink`] makes a broken run smaller.
+//!
+//! This crate is not optimised, so that the first build is short. A loop over the events, outputs
+//! or operations of a run belongs in [`aftermath_judge`] or `aftermath-streams`, behind a function
+//! that is not generic: generic code is compiled at the level of the crate that calls it.
 
-pub mod admission;
 #[cfg(feature = "dataflows")]
 pub mod dataflow;
 pub mod explore;
 #[cfg(any(test, feature = "fuzz"))]
 pub mod fuzz;
 pub mod judge;
-pub mod plan;
 pub mod shrink;
-pub mod steps;
 pub mod subject;
-pub mod threads;
+
+pub use aftermath_judge::{admission, plan, steps, threads};

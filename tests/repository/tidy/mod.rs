@@ -122,16 +122,13 @@ fn every_data_type_is_on_its_list() {
 
 #[test]
 fn every_checker_is_asked_by_the_judge() {
-    let folder = "harness/runner/src/dataflow/judge/checkers";
+    let folder = "harness/streams/src/judge/checkers";
     // `judge` receives a `Comparison`, and the findings of the checker `reference`.
     listed(folder, &["comparison", "reference"], ("pub fn judge_without(", "\n}\n"), |name| {
         format!("{name}::")
     });
     // The ledger is built once for all checkers.
-    assert!(
-        text_of("harness/runner/src/dataflow/judge/checkers/comparison.rs")
-            .contains("Ledger::new(")
-    );
+    assert!(text_of("harness/streams/src/judge/checkers/comparison.rs").contains("Ledger::new("));
 }
 
 #[test]
@@ -253,9 +250,9 @@ fn only_campaigns_and_sweeps_start_threads() {
     for source in sources(&["harness", "reports"]) {
         let allowed = [
             "harness/runner/src/explore/campaign.rs",
-            "harness/runner/src/dataflow/sweep/mod.rs",
+            "harness/streams/src/sweep/mod.rs",
             "harness/runner/src/explore/timelines.rs",
-            "harness/runner/src/threads.rs",
+            "harness/judge/src/threads.rs",
             // The first writes to a process while it reads from it, the second watches a run.
             "harness/service/src/subprocess.rs",
             "harness/service/src/service.rs",
@@ -380,14 +377,4 @@ fn every_file_of_tests_is_run() {
         }
     }
     none(found, "no `mod` names these files");
-}
-
-#[test]
-fn only_dataflows_are_planned_and_judged_with_the_code_for_dataflows() {
-    let mut found = Vec::new();
-    for source in sources(&["harness/runner/src/judge", "harness/runner/src/plan"]) {
-        let uses = source.code().filter(|(_, line)| line.contains("crate::dataflow"));
-        found.extend(uses.map(|(number, _)| format!("{}:{number}", source.path)));
-    }
-    none(found, "what all subjects share must not import `dataflow`");
 }

@@ -20,7 +20,7 @@ use aftermath_systems::protocol::Payload;
 use std::collections::BTreeSet;
 
 const FOLDER: &str = "tests/strategies/excuses";
-const RULES: &str = "harness/runner/src/dataflow/judge/checkers/claims";
+const RULES: &str = "harness/streams/src/judge/checkers/claims";
 
 fn path(excuse: Excuse) -> String {
     format!("{FOLDER}/{}.toml", excuse.name())

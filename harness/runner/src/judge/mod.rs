@@ -1,36 +1,10 @@
-//! Compares a run with its reference run, or checks its history, and decides its status.
-//!
-//! | question | file |
-//! |---|---|
-//! | Which outputs were lost, duplicated or wrong? | [`ledger`] |
-//! | Which outputs were late? What are downtime and recovery time? | [`lateness`], [`disruption`] |
-//! | What are R1, R2 and R3? | [`recovery`], with the normal [`lag`] |
-//! | Is the run held, broken, not covered or inconclusive? | [`status`] |
-//! | Were the outputs of a service lost, duplicated or wrong? | [`service`] |
-//! | Is the history of a workload valid? | [`history`] |
-//! | Were the rows of an application lost, duplicated or wrong? | [`application`] |
-//! | Were the outputs of another system lost, duplicated or wrong? | `observed` |
-//! | Does the run show the guarantee that `--guarantee` demands? | `demand` |
-//! | Is a case as its scenario expects? | [`expect`] for one run, [`judgement`] for all |
+//! The judge of an [`application`], beside the modules of [`aftermath_judge`].
 
 pub mod application;
-mod demand;
-pub mod disruption;
-pub mod expect;
-pub mod finding;
-pub mod history;
-pub mod judgement;
-pub mod lag;
-pub mod lateness;
-pub mod ledger;
-pub mod limit;
+
 #[cfg(feature = "compare")]
-pub mod observed;
-pub mod order;
-pub mod outputs;
-pub mod record;
-pub mod recovery;
-pub mod service;
-pub mod signature;
-pub mod status;
-pub mod surplus;
+pub use aftermath_judge::observed;
+pub use aftermath_judge::{
+    disruption, expect, finding, history, judgement, lag, lateness, ledger, limit, order, outputs,
+    record, recovery, service, signature, status, surplus,
+};

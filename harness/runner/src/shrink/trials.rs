@@ -202,19 +202,6 @@ impl<'a> Trials<'a> {
     }
 }
 
-impl Size {
-    /// Whether nothing is larger than in another run. The length may grow by a sixteenth: each
-    /// setting that is removed changes it a little.
-    fn is_within(&self, other: &Size) -> bool {
-        self.faults <= other.faults
-            && self.tuples <= other.tuples
-            && self.keys <= other.keys
-            && self.operators <= other.operators
-            && self.machines <= other.machines
-            && self.length_ns <= other.length_ns + other.length_ns / 16
-    }
-}
-
 /// The kinds of anomaly by which the history of a run is broken.
 fn anomalies(record: &Record) -> impl Iterator<Item = &str> {
     record.history.iter().flat_map(|history| history.violations()).map(|anomaly| &*anomaly.kind)

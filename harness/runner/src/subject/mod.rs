@@ -23,9 +23,10 @@ pub mod service;
 mod service_trace;
 pub mod workload;
 
+pub use aftermath_judge::judged_run::{JudgedRun, Size};
+
 use crate::judge::record::RunId;
 use aftermath_core::hosts::RunError;
-use aftermath_record::record::Record;
 use aftermath_record::timeline::Timeline;
 use aftermath_scenario::Heading;
 use aftermath_scenario::config::{Scenario, ServiceCase};
@@ -71,31 +72,6 @@ pub enum Cleared {
     AllSeeds,
     /// Each further seed needs its own check.
     ThisSeed,
-}
-
-#[derive(Clone)]
-pub struct JudgedRun {
-    pub record: Record,
-    pub size: Size,
-    /// How the two worlds differ, if both ran it and do.
-    pub difference: Option<String>,
-    /// The timeline of a real run, which cannot be repeated to draw it.
-    pub timeline: Option<Timeline>,
-}
-
-/// How large a run is.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct Size {
-    pub faults: u64,
-    /// Tuples that the source emits.
-    pub tuples: u64,
-    /// Different keys of generated tuples.
-    pub keys: Option<u64>,
-    pub operators: u64,
-    /// Machines, including sources, sinks and coordinators.
-    pub machines: u64,
-    /// Length of the run, ns.
-    pub length_ns: u64,
 }
 
 /// The subject of a case of a service, an engine or a cluster. What its seed draws must be written

@@ -1,0 +1,20 @@
+//! Plans a run: a configuration and a seed become everything that the run depends on, as plain
+//! values. The plan of a dataflow builds on this, in `aftermath_streams::plan`.
+//!
+//! | file | part |
+//! |---|---|
+//! | `workload`, `nexmark` | the inputs and their instants |
+//! | `instants`, `swarm` | the faults: written in the scenario, or drawn as a whole from the seed |
+//! | `service` | a run of a service or a cluster |
+//! | `application` | what a run of an application sends, and its reference runs |
+
+pub mod application;
+pub mod instants;
+#[cfg(feature = "nexmark")]
+mod nexmark;
+mod service;
+pub mod swarm;
+pub mod workload;
+
+pub use instants::{WHOLE, runs_of_seed, settled, strata};
+pub use service::{awaited, service_reference, service_run, settled_service, workload_run};

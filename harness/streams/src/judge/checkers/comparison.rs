@@ -1,0 +1,166 @@
+//! A run beside the same run without faults, with the facts that several checkers need. They are
+//! computed once.
+
+use super::ReferenceFacts;
+use crate::judge::failovers::{Failover, failovers};
+use crate::judge::impact::{FaultFacts, fault_facts};
+use crate::judge::metrics::disruption::disruptions;
+use crate::judge::metrics::recovery::{FaultRecovery, recoveries};
+use crate::judge::metrics::running_again::running_again;
+use crate::judge::outages::{Outage, gave_up, outages, passed_by};
+use crate::judge::timeouts::is_out_of_time;
+use crate::world::Ended;
+use crate::world::run::RunLog;
+use aftermath_judge::ledger::{Ledger, show};
+use aftermath_judge::outputs::{Delivery, Names, Outputs};
+use aftermath_record::record::Recovery;
+use aftermath_systems::protocol::{Nanos, Payload, SemanticId};
+use std::collections::BTreeMap;
+
+pub struct Comparison<'a> {
+    pub run: &'a RunLog,
+    /// The same plan without faults.
+    pub reference: &'a RunLog,
+    pub reference_facts: &'a ReferenceFacts,
+    pub ledger: Ledger<'a>,
+    /// The faults that were injected, by start.
+    pub faults: Vec<FaultFacts<'a>>,
+    /// Each loss of a leader, by time.
+    pub failovers: Vec<Failover>,
+    /// Recovery from each fault that had an effect, by start.
+    pub recoveries: Vec<FaultRecovery>,
+    /// By start.
+    pub outages: Vec<Outage>,
+    /// Whether `drain_within` ended the run while it could still have drained.
+    pub out_of_time: bool,
+}
+
+impl<'a> Comparison<'a> {
+    pub fn new(
+        run: &'a RunLog,
+        reference: &'a RunLog,
+        reference_facts: &'a ReferenceFacts,
+    ) -> Comparison<'a> {
+        // An unfinished reference run does not say which outputs are expected.
+        let mut ledger = Ledger::new(Outputs { list: &[], names: run }, &[]);
+        if reference.exceeded().is_none() {
+            // A run that was ended early, and a fork of a sweep, expect a part of the outputs.
+            let expected = expected(run, reference);
+            let order = &reference_facts.order;
+            ledger = if order.fits(expected) {
+                Ledger::in_order(run.into(), expected, order)
+            } else {
+                Ledger::new(run.into(), expected)
+            };
+            ledger.check_values(&run.rewrites);
+        }
+        let faults = fault_facts(run);
+        let failovers = failovers(run, &faults);
+        let recoveries = recoveries(run, reference, &faults, &reference_facts.normal_lag, &ledger);
+        let outages = outages(run, &faults, reference_facts.overloaded);
+        let out_of_time = is_out_of_time(run) && gave_up(run, &outages).is_none();
+        if run.exceeded().is_some() {
+            // A replay may still have brought any output.
+            ledger.set_pending(0);
+        } else if out_of_time || run.ended == Ended::Panicked {
+            // During a replay a table lacks outputs that it has shown before.
+            ledger.set_pending(if run.rewrites.is_empty() {
+                passed_by(run, Nanos::MAX)
+            } else {
+                0
+            });
+        }
+        Comparison {
+            run,
+            reference,
+            reference_facts,
+            ledger,
+            faults,
+            failovers,
+            recoveries,
+            outages,
+            out_of_time,
+        }
+    }
+
+    /// The recoveries as records have them, by the number of the fault. No verdict needs downtime,
+    /// recovery time and the time until the job runs again, so they are measured only here.
+    pub fn measured_recoveries(&self) -> BTreeMap<usize, Recovery> {
+        let run = self.run;
+        let normal = &self.reference_facts.normal_lag;
+        let mut disruptions =
+            disruptions(run, &self.ledger, normal, &self.recoveries, &self.failovers).into_iter();
+        let mut measured = BTreeMap::new();
+        for of_fault in &self.recoveries {
+            let fault = self.fault(of_fault.fault);
+            let recovery = Recovery {
+                disruption: disruptions.next(),
+                running_again: Some(running_again(run, fault, &self.failovers, &self.outages)),
+                ..of_fault.recovery
+            };
+            measured.insert(of_fault.fault, recovery);
+        }
+        measured
+    }
+
+    /// The outage that includes this instant.
+    pub fn outage(&self, at: Nanos) -> Option<Outage> {
+        self.outages.iter().copied().find(|outage| outage.contains(at))
+    }
+
+    /// When the windows of a custom dataflow that were open at `at` close in the reference run, ns,
+    /// by the semantic kind of their outputs. On a branch with few tuples that can be long after
+    /// other branches have moved on.
+    pub fn windows_closing_after(&self, at: Nanos) -> BTreeMap<u16, Nanos> {
+        let systems = &self.reference.plan.systems;
+        let mut closing = BTreeMap::new();
+        for Delivery { semantic, scheduled, .. } in &self.reference.deliveries {
+            if *scheduled > at && systems.output_paths.is_of_window(systems, semantic) {
+                let first = closing.entry(semantic.kind).or_insert(*scheduled);
+                *first = (*first).min(*scheduled);
+            }
+        }
+        closing
+    }
+
+    /// The fault with this number in the schedule.
+    ///
+    /// # Panics
+    /// If it was never injected.
+    pub fn fault(&self, number: usize) -> &FaultFacts<'a> {
+        let fault = self.faults.iter().find(|fault| fault.hit.fault == number);
+        fault.expect("the fault was injected")
+    }
+
+    /// Recovery from the fault with this number, if it had an effect.
+    pub fn recovery(&self, number: usize) -> Option<&FaultRecovery> {
+        self.recoveries.iter().find(|recovery| recovery.fault == number)
+    }
+}
+
+/// The outputs of the run without faults; if the run was ended early, those until then.
+fn expected<'a>(run: &RunLog, reference: &'a RunLog) -> &'a [Delivery] {
+    let all = &reference.deliveries[..];
+    if run.ended != Ended::Restarts {
+        return all;
+    }
+    let newest = run.deliveries.iter().map(|output| output.scheduled).max();
+    let last = all.iter().rposition(|output| Some(output.scheduled) <= newest);
+    &all[..last.map_or(0, |last| last + 1)]
+}
+
+impl<'a> From<&'a RunLog> for Outputs<'a> {
+    fn from(run: &'a RunLog) -> Outputs<'a> {
+        Outputs { list: &run.deliveries, names: run }
+    }
+}
+
+impl Names for RunLog {
+    fn output(&self, id: &SemanticId) -> String {
+        self.plan.systems.output_name(id)
+    }
+
+    fn value(&self, value: &Payload) -> String {
+        show(value, &self.plan.systems.workload.symbols)
+    }
+}

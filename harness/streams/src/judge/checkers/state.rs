@@ -1,0 +1,70 @@
+//! State: each operator instance must end as without faults. All outputs may be right while the
+//! state is wrong; the next fault would show it.
+//!
+//! Reports a leader whose digest differs, an instance without a leader, and a standby with another
+//! state although it has the same inputs as its leader.
+
+use super::Comparison;
+use crate::world::run::{NodeLog, RunLog};
+use aftermath_record::record::{Checker, Witness};
+use aftermath_systems::operator::{Digest, OperatorClass};
+use aftermath_systems::plan::InstancePlan;
+use aftermath_systems::protocol::NodeId;
+
+/// The replicas with another state than without faults.
+pub fn check(case: &Comparison) -> Vec<Witness> {
+    let systems = &case.run.plan.systems;
+    let mut witnesses = Vec::new();
+    for instance in &systems.instances {
+        let operator = systems.operator(instance.operator);
+        if operator.operator().is_none() {
+            continue;
+        }
+        let name = format!("{}/{}", operator.name, instance.index);
+        let expected = leader(case.reference, instance).map(|digest| digest.state);
+        let leading = leader(case.run, instance);
+        // The replicas of an arbitrary operator drift apart.
+        let drifts =
+            operator.operator().is_some_and(|logic| logic.class() == OperatorClass::Arbitrary);
+        let standby = |(number, node): (usize, &NodeId)| {
+            let own = case.run.nodes[node.index()].digest.as_ref()?;
+            let has_all = own.position == leading?.position && own.state != leading?.state;
+            (has_all && !drifts).then(|| (format!("{name}/{number}"), Some(own.state)))
+        };
+        let standbys = instance.replicas.iter().enumerate().filter_map(standby);
+        let of_leader = (name.clone(), leading.map(|digest| digest.state));
+        for (subject, found) in std::iter::once(of_leader).chain(standbys) {
+            // Tuples that wait in a union are no state: the ledger reports those that never leave.
+            let is_union = systems.graph.operators[instance.operator.index()].kind.name == "union";
+            let only_waits = is_union && systems.output_paths.is_custom() && found.is_some();
+            if found != expected && !only_waits {
+                witnesses.push(Witness {
+                    checker: Checker::State,
+                    subject,
+                    expected: told(expected),
+                    observed: told(found),
+                    at_ns: Some(case.run.length_ns),
+                });
+            }
+        }
+    }
+    witnesses
+}
+
+fn told(state: Option<u64>) -> String {
+    state.map_or("no leader".to_string(), |digest| format!("state {digest:016x}"))
+}
+
+/// What the leading replica has. Of two that lead, one has not heard yet that it was replaced: the
+/// one that took over last leads.
+fn leader<'r>(run: &'r RunLog, instance: &InstancePlan) -> Option<&'r Digest> {
+    let nodes = instance.replicas.iter().map(|node| &run.nodes[node.index()]);
+    let leading = nodes.filter(|node| node.is_primary);
+    let since = |node: &&NodeLog| {
+        let marks = node.log.marks.iter().rev();
+        marks.clone().find(|mark| mark.name == "took-over").map(|mark| mark.at)
+    };
+    // The first of those that have led from the start.
+    let leader = leading.rev().max_by_key(since);
+    leader.and_then(|node| node.digest.as_ref())
+}

@@ -1,0 +1,107 @@
+//! Values: the same, wrong for a while, or wrong for ever.
+//!
+//! A value is wrong if a copy of an output carries another value than without faults. It is wrong
+//! for ever if it is still wrong after the last fault's R3 and the span of the operators have
+//! passed, and before the next take-over, from a restarted machine or a suspected leader that
+//! lives. If the stream ends before an R3, R2 counts instead: values must be right whatever the lag
+//! is. Without an R2, or without a successor for a killed leader, the run is too short to show that
+//! values stay wrong.
+
+use super::Comparison;
+use crate::judge::metrics::recovery::FaultRecovery;
+use crate::plan::reach::span_ns;
+use crate::world::machine::FaultHit;
+use crate::world::run::RunLog;
+use aftermath_core::faults::{Effect, LinkEffect};
+use aftermath_judge::outputs::Delivery;
+use aftermath_record::record::ValueClass;
+use aftermath_systems::protocol::Nanos;
+
+pub fn classify(case: &Comparison) -> ValueClass {
+    if case.ledger.wrong().next().is_none() {
+        return ValueClass::Same;
+    }
+    let Some(last) = case.recoveries.iter().max_by_key(|from| from.at) else {
+        // Wrong although no fault had an effect.
+        return ValueClass::Diverges;
+    };
+    let new_output = last.recovery.r2.ns().map(|r2| last.at + r2);
+    let Some(recovered) = last.recovered_at.or(new_output) else {
+        return ValueClass::Converges;
+    };
+    let faults = || case.faults.iter().filter(|fault| fault.counts());
+    // Another fault may have come before a killed leader had a successor.
+    let mut stopped = case.recoveries.iter().filter(|recovery| {
+        let fault = case.fault(recovery.fault);
+        fault.kind.kills() && fault.hit.was_primary
+    });
+    // The first new output may come from another instance, before the successor leads.
+    let led_at = |from: &FaultRecovery| {
+        let instance = case.run.plan.systems.node(case.fault(from.fault).node).instance;
+        case.run.mark_after(instance, "took-over", from.at).unwrap_or(0)
+    };
+    let back =
+        stopped.try_fold(0, |latest, from| Some(from.back_at?.max(led_at(from)).max(latest)));
+    let Some(back) = back else { return ValueClass::Converges };
+    let recovered = led_on(case, recovered.max(back).max(set_back_until(case)));
+    // Old inputs that come again spoil new outputs until then.
+    let old_inputs = faults().map(|fault| old_inputs_until(case.run, fault.hit));
+    let limit = old_inputs.fold(recovered, Nanos::max) + span_ns(&case.run.plan.systems);
+    // A machine has restarted since, or a fault that kills no leader still lasts.
+    let explained = |from: Nanos, to: Nanos| {
+        faults().any(|fault| {
+            let healed = fault.hit.healed.unwrap_or(Nanos::MAX);
+            let lives = !fault.kind.kills();
+            (healed > from && healed <= to) || (lives && fault.hit.at <= to && healed > from)
+        })
+    };
+    let marks = case.run.nodes.iter().flat_map(|node| &node.log.marks);
+    let since = marks.filter(|mark| mark.name == "took-over" && mark.at > recovered);
+    let again = since.filter(|mark| explained(recovered, mark.at));
+    let again = again.map(|mark| mark.at).min().unwrap_or(Nanos::MAX);
+    let closing = case.windows_closing_after(limit);
+    let for_ever = |wrong: &Delivery| {
+        wrong.scheduled > *closing.get(&wrong.semantic.kind).unwrap_or(&limit) && wrong.at < again
+    };
+    if case.ledger.wrong().any(for_ever) { ValueClass::Diverges } else { ValueClass::Converges }
+}
+
+/// Recovery may rest on outputs that a replaced leader had sent. Extends it to the first new output
+/// of its successor, ns.
+fn led_on(case: &Comparison, recovered: Nanos) -> Nanos {
+    let marks = case.run.nodes.iter().flat_map(|node| &node.log.marks);
+    let before = marks.filter(|mark| mark.name == "took-over" && mark.at <= recovered);
+    let mut before: Vec<Nanos> = before.map(|mark| mark.at).collect();
+    before.sort_unstable();
+    // The first output of a later successor is no earlier, so the search goes on from the last one.
+    let mut new = case.ledger.new_outputs().iter().peekable();
+    let led = before.into_iter().map_while(|at| {
+        while new.next_if(|output| output.lineage < at).is_some() {}
+        new.peek().map(|output| output.at)
+    });
+    led.fold(recovered, Nanos::max)
+}
+
+/// When the last region went on that its coordinator set back after a restart of its own, ns; 0 if
+/// none was.
+fn set_back_until(case: &Comparison) -> Nanos {
+    let run = case.run;
+    let systems = &case.run.plan.systems;
+    let killed = case.failovers.iter().filter(|failover| failover.killed);
+    let went_on = killed.filter_map(|failover| {
+        let mut regions = systems.regions.iter();
+        let region = regions.find(|region| region.coordinator == failover.instance)?;
+        run.first_mark(region.instances[0], "took-over", failover.repaired)
+    });
+    went_on.max().unwrap_or(0)
+}
+
+/// The end of the time in which a fault may deliver old inputs again, ns; 0 if it delivers none.
+fn old_inputs_until(run: &RunLog, hit: &FaultHit) -> Nanos {
+    match run.plan.faults[hit.fault].effect {
+        Effect::Link(LinkEffect::Again { within_ns, .. }) => {
+            hit.healed.unwrap_or(run.length_ns).saturating_add(within_ns)
+        }
+        _ => 0,
+    }
+}

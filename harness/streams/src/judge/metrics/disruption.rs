@@ -1,0 +1,200 @@
+//! Prepares the outputs of a dataflow for the measurement of downtime and recovery time: gives each
+//! its route and its [deadlines](aftermath_judge::lateness).
+//!
+//! The largest runs have millions of outputs, so the lists here hold few bytes for each, and an
+//! [`ExpectedOutput`] is built only when it is asked for.
+
+use super::planned_stop::stop_span;
+use super::recovery::FaultRecovery;
+use super::routes::{RouteNumbers, instances_on};
+use crate::judge::failovers::Failover;
+use crate::plan::RunPlan;
+use crate::plan::reach::longest_buffer_ns;
+use crate::world::run::RunLog;
+use aftermath_judge::disruption::{Account, Replacement};
+use aftermath_judge::lag::{COMMIT_TOLERANCE, NormalLag, lag, lag_with_longest_commit};
+use aftermath_judge::lateness::{ExpectedOutput, Fate, FaultSpan, LagSample, lags_of_neighbours};
+use aftermath_judge::ledger::Ledger;
+use aftermath_judge::outputs::Delivery;
+use aftermath_record::record::{Disruption, LAG_MARGIN};
+use aftermath_systems::operator::OperatorClass;
+use aftermath_systems::plan::Plan;
+use aftermath_systems::protocol::Nanos;
+
+/// Measures the disruption by each fault in `recoveries`. The list is empty if the ledger expects
+/// no outputs, as when the reference run did not finish.
+pub fn disruptions(
+    run: &RunLog,
+    ledger: &Ledger,
+    normal: &NormalLag,
+    recoveries: &[FaultRecovery],
+    failovers: &[Failover],
+) -> Vec<Disruption> {
+    if recoveries.is_empty() || ledger.fates().next().is_none() {
+        return Vec::new();
+    }
+    let plan = &run.plan;
+    let interval = plan.systems.settings.interval;
+    let mut fates: Vec<_> = ledger.fates_by_arrival().collect();
+    fates.shrink_to_fit();
+    fates.sort_by_key(|(reference, ..)| (reference.at, reference.scheduled, reference.semantic));
+
+    let mut routes = RouteNumbers::default();
+    let samples: Vec<_> = fates
+        .iter()
+        .map(|(reference, ..)| LagSample {
+            route: routes.number(reference.route),
+            scheduled: reference.scheduled,
+            lag: lag_with_longest_commit(reference, interval),
+        })
+        .collect();
+    let others =
+        ledger.unexpected().iter().map(|output| (routes.number(output.route), output.at)).collect();
+    let neighbour_lags = lags_of_neighbours(&samples, routes.count(), interval);
+    let route_of: Vec<u32> = samples.iter().map(|sample| sample.route as u32).collect();
+    // The samples must not take up memory beside the lists that the measurement makes.
+    drop(samples);
+
+    let deadlines = Deadlines::new(plan, normal, fates.iter().map(|(reference, ..)| *reference));
+    let expected = |index: usize| {
+        let (reference, first_copy, fate) = fates[index];
+        let route = route_of[index] as usize;
+        deadlines.expect(reference, first_copy, fate, route, neighbour_lags[index])
+    };
+    // The fates are already in the order in which they are due, unless outputs have other inputs
+    // than in the reference run.
+    let mut order: Vec<usize> = (0..fates.len()).collect();
+    if !deadlines.is_repeatable {
+        order.sort_by_key(|index| expected(*index).due);
+    }
+    let account = Account {
+        count: order.len(),
+        nth: Box::new(|nth| expected(order[nth])),
+        others,
+        parts: instances_on(&plan.systems, &routes),
+        period: period(plan),
+        replacements: replacements(run, failovers),
+        is_probed: false,
+        is_drained: false,
+        length: run.length_ns,
+    };
+    let mut spans: Vec<FaultSpan> = recoveries.iter().map(|recovery| recovery.span).collect();
+    // A fault can move a later rescaling to another time than in the reference run. The outputs
+    // that then wait for the rescaling must not count for the fault.
+    let Some(stop) = stop_span(run).filter(|stop| stop.from > spans[0].from) else {
+        return account.disruptions(&spans);
+    };
+    let place = spans.partition_point(|span| span.from < stop.from);
+    spans.insert(place, stop);
+    let mut disruptions = account.disruptions(&spans);
+    disruptions.remove(place);
+    disruptions
+}
+
+/// The times in which a leader was still alive while it was being replaced.
+fn replacements(run: &RunLog, failovers: &[Failover]) -> Vec<Replacement> {
+    let mut replacements = Vec::new();
+    // A suspicion before the previous take-over of an instance has been answered already.
+    let mut last_take_overs = vec![0; run.plan.systems.instances.len()];
+    let hits = run.hits();
+    for failover in failovers.iter().filter(|failover| !failover.killed) {
+        let part = failover.instance.index();
+        let previous = std::mem::replace(&mut last_take_overs[part], failover.at);
+        let hit = hits.iter().find(|(_, hit)| hit.fault == failover.fault);
+        let Some((_, hit)) = hit else { continue };
+        let suspected = run.mark_after(failover.instance, "suspected", previous.max(hit.at));
+        if let Some(from) = suspected.filter(|at| *at < failover.at) {
+            replacements.push(Replacement { part, from, until: failover.at });
+        }
+    }
+    replacements
+}
+
+/// What the deadlines of all outputs have in common. All times are lengths, ns.
+struct Deadlines<'a> {
+    normal: &'a NormalLag,
+    /// The longest lag that any output can have because of a commit; `None` if no output waits for
+    /// one.
+    slowest_commit: Option<Nanos>,
+    /// The longest time for which an output can wait in the buffers of all operators.
+    buffers: Nanos,
+    /// The extra lag that every deadline allows.
+    margin: Nanos,
+    is_repeatable: bool,
+}
+
+impl<'a> Deadlines<'a> {
+    fn new(
+        plan: &RunPlan,
+        normal: &'a NormalLag,
+        reference: impl Iterator<Item = &'a Delivery>,
+    ) -> Deadlines<'a> {
+        let interval = plan.systems.settings.interval;
+        let slowest_commit = reference
+            .filter(|output| output.transaction_age_ms > 0)
+            .map(|output| lag_with_longest_commit(output, interval))
+            .max();
+        let mut margin = LAG_MARGIN + plan.longest_jitter_ns();
+        if slowest_commit.is_some() {
+            margin += interval / COMMIT_TOLERANCE + plan.tick_ns;
+        }
+        Deadlines {
+            normal,
+            slowest_commit,
+            buffers: longest_buffer_ns(plan) * plan.systems.operators.len() as Nanos,
+            margin,
+            is_repeatable: is_repeatable(&plan.systems),
+        }
+    }
+
+    /// Works out the deadlines of one output of the reference run.
+    #[inline]
+    fn expect(
+        &self,
+        reference: &Delivery,
+        first_copy: Option<&Delivery>,
+        fate: Fate,
+        route: usize,
+        neighbour_lag: Nanos,
+    ) -> ExpectedOutput {
+        let scheduled = match first_copy {
+            // Where the clock decides what an output contains, its id may stand for other inputs.
+            Some(copy) if !self.is_repeatable => copy.scheduled,
+            _ => reference.scheduled,
+        };
+        // Under transactions, any output may wait as long for a commit as its neighbours did.
+        let own_lag = if self.slowest_commit.is_some() {
+            neighbour_lag
+        } else {
+            neighbour_lag.min(lag(reference) + self.buffers)
+        };
+        let slowest_lag = neighbour_lag.max(self.slowest_commit.unwrap_or(0)) + self.margin;
+        ExpectedOutput {
+            route,
+            scheduled,
+            due: scheduled + lag(reference),
+            own_deadline: scheduled + own_lag + self.margin,
+            route_deadline: scheduled + neighbour_lag + self.margin,
+            global_deadline: scheduled + slowest_lag.max(self.normal.at(scheduled)),
+            fate,
+        }
+    }
+}
+
+/// Whether the same inputs give the same outputs, whenever they arrive.
+fn is_repeatable(plan: &Plan) -> bool {
+    let mut operators = plan.operators.iter().filter_map(|operator| operator.operator());
+    operators.all(|operator| operator.class() != OperatorClass::Arbitrary)
+}
+
+/// The mean time between two inputs, ns; 0 if the inputs are uneven.
+fn period(plan: &RunPlan) -> Nanos {
+    let mut tuples = plan.systems.workload.tuples();
+    match (tuples.next(), tuples.next_back()) {
+        (Some(first), Some(last)) if !plan.is_uneven => {
+            let gaps = tuples.count() as Nanos + 1;
+            (last.scheduled - first.scheduled) / gaps
+        }
+        _ => 0,
+    }
+}

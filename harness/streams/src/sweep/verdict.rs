@@ -1,0 +1,181 @@
+//! Judges forks by the usual rules. The log of a fork is completed with its reference run's before: with
+//! everything before the fork, and with everything after it has rejoined its reference run.
+
+use super::reference::ReferenceRun;
+use super::rejoin::Cut;
+use crate::judge::checkers::{self, Comparison, RunVerdict};
+use crate::judge::impact::FaultFacts;
+use crate::plan::RunPlan;
+use crate::world::machine::Stripped;
+use crate::world::run::RunLog;
+use crate::world::{Ended, EventWorld, Finished};
+use aftermath_judge::status::Decision;
+use aftermath_record::evidence::Unproven;
+use aftermath_record::record::{Claimed, Guarantee, Status, ValueClass};
+use aftermath_record::swept::SweptOutcome;
+use aftermath_systems::claim::FaultKind;
+use std::collections::BTreeSet;
+use std::rc::Rc;
+
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Verdict {
+    pub status: Status,
+    pub unproven: Option<Unproven>,
+    pub covered: bool,
+    /// Whether a failure of the sweep that kills no process had no effect.
+    pub missed: bool,
+    pub observed: Guarantee,
+    pub lost: u64,
+    pub duplicates: u64,
+    /// Outputs with a wrong value.
+    pub wrong: u64,
+    /// Outputs that the reference run does not have.
+    pub unexpected: u64,
+    /// Hash of all handlers, if the run went to its end and was hashed.
+    pub trace_hash: Option<u64>,
+    pub reasons: Vec<String>,
+}
+
+impl Verdict {
+    /// How another verdict of the same run differs, for people.
+    pub fn differs(&self, other: &Verdict) -> Option<String> {
+        let numbers = |v: &Verdict| {
+            format!(
+                "{:?}{}, {:?}, lost {}, duplicates {}, wrong {}, unexpected {}, hash {:x?} ({})",
+                v.status,
+                if v.missed { ", a failure without effect" } else { "" },
+                v.observed,
+                v.lost,
+                v.duplicates,
+                v.wrong,
+                v.unexpected,
+                v.trace_hash,
+                v.reasons.join("; ")
+            )
+        };
+        let whole = self.trace_hash.is_some() && other.trace_hash.is_some();
+        let trace_hash = |v: &Verdict| v.trace_hash.filter(|_| whole);
+        let said =
+            |v: &Verdict| Verdict { reasons: Vec::new(), trace_hash: trace_hash(v), ..v.clone() };
+        (said(self) != said(other))
+            .then(|| format!("forked: {}\nwhole:  {}", numbers(self), numbers(other)))
+    }
+
+    /// The worst observation.
+    pub fn seen(&self) -> SweptOutcome {
+        let g = &self.observed;
+        let wrong = g.value != ValueClass::Same || !g.state_same || self.unexpected > 0;
+        if !g.settles {
+            SweptOutcome::Stuck
+        } else if wrong {
+            SweptOutcome::Wrong
+        } else if g.gap {
+            SweptOutcome::Lost
+        } else if g.duplicates {
+            SweptOutcome::Duplicated
+        } else {
+            SweptOutcome::Nothing
+        }
+    }
+}
+
+/// Judges a log against the reference run's log. The first `own` faults of its plan are the scenario's.
+pub fn judge(run: &RunLog, own: usize, reference: &ReferenceRun) -> Verdict {
+    let comparison = Comparison::new(run, &reference.log, &reference.reference_facts);
+    let RunVerdict { findings, counts, .. } = checkers::judge(&comparison);
+    let covered = matches!(findings.claimed, Claimed::Guarantee(_));
+    let observed = findings.observed;
+    let Decision { status, reasons, unproven, .. } = findings.decide(None);
+    Verdict {
+        status,
+        unproven,
+        covered,
+        missed: missed(&comparison.faults, own),
+        observed,
+        lost: counts.lost,
+        duplicates: counts.duplicates,
+        wrong: counts.wrong,
+        unexpected: counts.unexpected,
+        trace_hash: Some(run.hash),
+        reasons,
+    }
+}
+
+/// Whether a failure that kills no process had no effect. A redelivery consists of several faults
+/// with the same start.
+fn missed(faults: &[FaultFacts], own: usize) -> bool {
+    let swept = || faults.iter().filter(|fault| fault.hit.fault >= own && !fault.kind.kills());
+    swept().any(|fault| {
+        let is_of_links = fault.kind == FaultKind::Redelivery;
+        let mut parts = swept().filter(|part| {
+            if is_of_links {
+                (part.kind, part.hit.at) == (fault.kind, fault.hit.at)
+            } else {
+                part.hit.fault == fault.hit.fault
+            }
+        });
+        parts.all(|part| part.reported().is_empty())
+    })
+}
+
+pub enum End {
+    FullRun(Ended),
+    Rejoined(Cut),
+}
+
+/// Judges a fork. `stripped`: how much of the reference run's log is missing in the fork's.
+pub fn judge_fork(
+    (plan, own): (&Rc<RunPlan>, usize),
+    reference: &mut ReferenceRun,
+    stripped: &[Stripped],
+    world: EventWorld,
+    end: End,
+) -> Verdict {
+    let now = world.now();
+    let mut machines = world.into_machines();
+    let all = || reference.outputs.iter().map(Vec::len).collect();
+    let (ended, length_ns, cut): (_, _, Cut) = match &end {
+        End::FullRun(ended) => (*ended, now, all()),
+        End::Rejoined(cut) => (reference.log.ended, now.max(reference.length_ns), cut.clone()),
+    };
+    // Outputs from before the fork that were repeated in it.
+    let mut again = BTreeSet::new();
+    for (node, machine) in machines.iter_mut().enumerate() {
+        let outputs = &mut machine.log.deliveries;
+        let mut numbers = reference.numbers(node, stripped[node].outputs);
+        outputs.retain(|output| match numbers(&output.semantic) {
+            Some(nth) => {
+                if nth < stripped[node].outputs {
+                    again.insert((node, nth));
+                }
+                nth < cut[node]
+            }
+            None => true,
+        });
+    }
+    let others = reference.open(stripped, &cut, again.into_iter());
+    let mut run = RunLog::of(plan, Finished { ended, at: length_ns, machines }, others);
+    let before = stripped.first().map_or(0, |stripped| stripped.samples);
+    let rejoined = matches!(end, End::Rejoined(_));
+    run.complete_samples(&reference.log, before, rejoined);
+    if rejoined {
+        end_as_the_reference(&mut run, reference);
+    }
+    let is_hashed = !rejoined && run.nodes.iter().all(|node| !node.log.skips_hash);
+    let verdict = judge(&run, own, reference);
+    Verdict { trace_hash: verdict.trace_hash.filter(|_| is_hashed), ..verdict }
+}
+
+/// Gives each leader the final state of the reference run's leader.
+fn end_as_the_reference(run: &mut RunLog, reference: &ReferenceRun) {
+    for instance in &run.plan.systems.instances {
+        let replicas = || instance.replicas.iter().map(|node| node.index());
+        let theirs = replicas().find(|node| reference.log.nodes[*node].is_primary);
+        let digest = theirs.and_then(|node| reference.log.nodes[node].digest.clone());
+        for node in replicas() {
+            if run.nodes[node].is_primary {
+                run.nodes[node].digest = digest.clone();
+            }
+        }
+    }
+}
