@@ -34,7 +34,7 @@ fn scenarios_load() {
 
 /// The parts of a scenario that come from an engine's configuration. The others describe the
 /// stand-in job, or are fitted to measurements.
-fn engine_settings(scenario: &str) -> Value {
+pub fn engine_settings(scenario: &str) -> Value {
     let scenario: Value = toml::from_str(scenario).unwrap();
     let instances = scenario["pipeline"]["parallelism"].as_object().unwrap().values();
     let parallelism: BTreeSet<_> = instances.map(Value::as_u64).collect();

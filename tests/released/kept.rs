@@ -96,9 +96,11 @@ pub fn assert_run_folders_are_reported(release: &Release, folder: &str) {
     assert_kept(&old, &new, "runs");
 }
 
-/// Asserts that this build does not resume the release's `campaign/`, and changes no file in it.
+/// Asserts that this build does not resume a campaign of the release, and changes no file in it.
+/// The command `resume` ends with `--out FOLDER`.
 pub fn assert_campaign_is_refused_and_kept(release: &Release, resume: &str) {
-    let folder = release.0.path().join("campaign");
+    let (_, folder) = resume.split_once(" --out ").unwrap();
+    let folder = release.0.path().join(folder);
     let before = contents_below(&folder);
     release.run(resume).exits(2).complains("another build");
     assert!(contents_below(&folder) == before);

@@ -3,6 +3,7 @@
 //! test program, and are exempt from rustfmt, lints and `tidy`.
 
 mod files_26e94f0;
+mod files_3457ea28;
 mod files_7a4027f5;
 mod files_ab02119;
 mod files_f5b96282;
@@ -42,6 +43,8 @@ impl Release {
     fn run(&self, arguments: &str) -> Ran {
         let mut program = command(PROGRAM);
         program.current_dir(self.0.path());
+        // A recipe's `data` script must run in every test, and leave nothing in the user's cache.
+        program.env("AFTERMATH_CACHE", self.0.at("cache"));
         for (index, part) in arguments.split('\'').enumerate() {
             if index % 2 == 1 {
                 program.arg(part);
@@ -129,8 +132,9 @@ fn files_below(path: &Path) -> Vec<PathBuf> {
 
 #[test]
 fn every_released_command_has_its_flags() {
-    for (commit, commands) in [("ab02119", 11), ("26e94f0", 12), ("f5b96282", 15), ("7a4027f5", 11)]
-    {
+    let releases =
+        [("ab02119", 11), ("26e94f0", 12), ("f5b96282", 15), ("7a4027f5", 11), ("3457ea28", 8)];
+    for (commit, commands) in releases {
         let release = Release::copy(commit);
         let list = release.read("commands.txt");
         assert_eq!(list.lines().count(), commands);

@@ -7,9 +7,9 @@
 //! 0     -                  check …                     only the exit code is compared
 //! ```
 
-use super::Release;
 use super::kept::{assert_kept, csv_rows};
-use crate::support::files_of;
+use super::{Release, files_below};
+use crate::support::{Ran, files_of};
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 
@@ -47,10 +47,7 @@ const FREE_TEXTS: [&str; 13] = [
 /// Repeats the lines of `reruns.tsv` whose command is selected, and returns their number.
 pub fn rerun(release: &Release, corrections: &Corrections, is_selected: fn(&str) -> bool) -> usize {
     let mut count = 0;
-    for line in release.read("reruns.tsv").lines().skip(1) {
-        let [code, stored, command] = line.split('\t').collect::<Vec<_>>()[..] else {
-            panic!("a line has three cells: {line}");
-        };
+    for [code, stored, command] in lines_of(&release.read("reruns.tsv")) {
         if !is_selected(command.split(' ').next().unwrap()) {
             continue;
         }
@@ -69,6 +66,41 @@ pub fn rerun(release: &Release, corrections: &Corrections, is_selected: fn(&str)
         }
     }
     count
+}
+
+/// Repeats the line of `reruns.tsv` that wrote the folder `stored`, and writes to the folder `new`.
+/// Asserts the exit code, and that each file is there again with all its fields and columns.
+///
+/// No value is compared, because the times of real programs depend on the machine.
+pub fn rerun_for_fields(release: &Release, stored: &str) -> Ran {
+    let table = release.read("reruns.tsv");
+    let [code, _, command] = lines_of(&table).find(|[_, folder, _]| *folder == stored).unwrap();
+    let ran = release.run(&command.replace("OUT", "new")).exits(code.parse().unwrap());
+
+    let folder = release.0.path().join(stored);
+    for path in files_below(&folder) {
+        let file = path.strip_prefix(&folder).unwrap();
+        if file.starts_with("points") {
+            // A sweep may try other points, whose files then have other names.
+            assert!(!files_of(&release.0.at("new/points")).is_empty());
+            continue;
+        }
+        let [old, new] = [stored, "new"].map(|folder| format!("{folder}/{}", file.display()));
+        assert!(release.0.path().join(&new).is_file(), "{old} is not written again");
+        if [".csv", ".json", ".jsonl"].iter().any(|ending| old.ends_with(ending)) {
+            let missing = &all_fields(&rows(release, &old)) - &all_fields(&rows(release, &new));
+            assert!(missing.is_empty(), "{old}: {missing:?}");
+        }
+    }
+    ran
+}
+
+/// The exit code, the stored result and the command of each line below the header.
+fn lines_of(table: &str) -> impl Iterator<Item = [&str; 3]> {
+    table.lines().skip(1).map(|line| {
+        let cells: Vec<_> = line.split('\t').collect();
+        cells.try_into().unwrap_or_else(|_| panic!("a line has three cells: {line}"))
+    })
 }
 
 /// Whether a command judges files, and so simulates nothing.
@@ -124,6 +156,23 @@ fn fields(rows: &Value) -> BTreeSet<String> {
         names.insert(name.clone());
     }
     names
+}
+
+/// The paths of the fields at any depth, such as `history.anomalies.kind`. The items of an array
+/// share their paths.
+fn all_fields(value: &Value) -> BTreeSet<String> {
+    match value {
+        Value::Array(items) => items.iter().flat_map(all_fields).collect(),
+        Value::Object(object) => {
+            let mut paths = BTreeSet::new();
+            for (name, value) in object {
+                paths.insert(name.clone());
+                paths.extend(all_fields(value).iter().map(|inner| format!("{name}.{inner}")));
+            }
+            paths
+        }
+        _ => BTreeSet::new(),
+    }
 }
 
 /// Empties the texts in the fields of [`FREE_TEXTS`]. Numbers and objects in them stay.
