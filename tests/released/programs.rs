@@ -51,6 +51,11 @@ mod f5b96282;
 #[path = "7a4027f5/programs/mod.rs"]
 mod of_7a4027f5;
 
+#[rustfmt::skip]
+#[allow(deprecated, unused, clippy::all)]
+#[path = "3457ea28/programs/mod.rs"]
+mod of_3457ea28;
+
 fn after_machine_loss(strategy: StrategyEntry) -> Status {
     let scratch = Scratch::new("released-strategy");
     let fault = "[[fault]]\nmachine-loss = { node = 'count' }\nat = '150ms'\n";
