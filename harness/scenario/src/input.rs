@@ -1,17 +1,18 @@
 //! The stream that the source emits.
 
 use crate::config::{InputConfig, Kept, Pace, Recording};
-use crate::events::{self, EventFiles};
-use crate::recording::{self, ReadError};
 use crate::sections::Input;
 use crate::settings::Settings;
-use crate::{pace, sample, values};
+use crate::{events, pace, sample, values};
+use aftermath_core::hash::TraceHash;
+use aftermath_input::event_files::EventFiles;
+use aftermath_input::recording::{self, ReadError};
 use aftermath_record::words::plural;
 use aftermath_systems::pipelines::{Column, InputSchema};
 use aftermath_tables::diagnostic::{Diagnostic, Problem, whole};
 use aftermath_tables::files::{self, Unread};
 use std::collections::BTreeMap;
-use std::hash::{Hash, Hasher};
+use std::hash::Hash;
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard};
@@ -74,10 +75,10 @@ impl Recordings {
     }
 
     /// Takes all rows that were read into a hash, but not where they were read from.
-    pub fn hash(&self, hasher: &mut impl Hasher) {
+    pub fn hash(&self, hasher: &mut TraceHash) {
         for ((_, take, pipeline), recording) in self.read().iter() {
-            let read = recording.as_ref().map(|read| (&read.rows, &read.symbols));
-            (take, pipeline, read.ok()).hash(hasher);
+            (take, pipeline).hash(hasher);
+            recording::hash(recording.as_deref().ok(), hasher);
         }
         self.events.hash(hasher);
         for text in self.texts().values() {

@@ -16,6 +16,9 @@
 //!
 //! A value in `set` replaces the file's value at that path, a table as a whole; so do the keys of
 //! `matrix`. All problems of a file are reported at once.
+//!
+//! This crate is not optimised, so that the first build is short. The rows of recorded input are
+//! read by [`aftermath_input`], which is.
 
 pub mod application_sections;
 mod archived;
@@ -43,7 +46,6 @@ mod pace;
 pub mod parameter;
 mod pipeline;
 pub mod recipes;
-pub mod recording;
 pub mod regions;
 mod rescale;
 mod run;
@@ -62,7 +64,6 @@ mod sizes;
 pub mod sources;
 mod strategy;
 mod swarm;
-mod symbols;
 pub mod system;
 #[cfg(test)]
 mod tests;
@@ -73,6 +74,7 @@ mod worlds;
 mod write;
 
 pub use aftermath_core::claims;
+pub use aftermath_input::recording;
 
 pub use aftermath_tables::diagnostic::{Diagnostic, Diagnostics};
 pub use archived::{ArchivedScenario, write_archived};
@@ -256,7 +258,7 @@ fn parse_with(
         let wrong = Problem::new(format!("`{path}` is written twice"));
         errors.note(&document.place(path).key, wrong);
     }
-    let schema = Arc::new(Schema::new(registry));
+    let schema = Schema::shared(registry);
     let recordings = Arc::new(Recordings::new(base_dir));
     secret_references::resolve(&mut document, &recordings, &errors);
     let reader = Reader { errors: &errors, registry, schema, recordings, search };

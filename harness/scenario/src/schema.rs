@@ -9,11 +9,13 @@ use aftermath_systems::endpoints::Transactional;
 use aftermath_systems::kinds::{OperatorKind, Role};
 use aftermath_systems::options::{OptionDoc, OptionKind, counts_bytes};
 use aftermath_systems::pipelines;
+use aftermath_systems::strategy::StrategyEntry;
 use schemars::generate::SchemaSettings;
 use serde_json::{Map, Value, json};
+use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::iter::once;
-use std::sync::LazyLock;
+use std::sync::{Arc, LazyLock};
 
 /// The definitions that do not depend on the strategies.
 static FIXED: LazyLock<Value> = LazyLock::new(|| {
@@ -105,6 +107,24 @@ pub struct Schema {
 }
 
 impl Schema {
+    /// The schema of a registry, which is kept for the next call on this thread. Shrinking reads a
+    /// scenario for each trial, and building the schema takes longer than a small run.
+    pub fn shared(registry: &Registry) -> Arc<Schema> {
+        thread_local! {
+            static LAST: RefCell<Option<(String, Arc<Schema>)>> = const { RefCell::new(None) };
+        }
+        // The key has every part of the registry that `new` reads.
+        let describe =
+            |entry: &StrategyEntry| (entry.name, entry.options, entry.points.as_ptr_range());
+        let strategies = Vec::from_iter(registry.iter().map(describe));
+        let labels = Vec::from_iter(registry.labels());
+        let key = format!("{:?}", (strategies, labels, registry.engines(), registry.operators()));
+        LAST.with_borrow_mut(|last| match last {
+            Some((known, schema)) if *known == key => Arc::clone(schema),
+            _ => Arc::clone(&last.insert((key, Arc::new(Schema::new(registry)))).1),
+        })
+    }
+
     pub fn new(registry: &Registry) -> Schema {
         let names: Vec<&str> = registry.iter().map(|entry| entry.name).collect();
         let points = registry.iter().flat_map(|entry| entry.points().map(|point| point.name));

@@ -2,6 +2,8 @@
 //! the [schema](mod@super::schema) is made from it, by which problems are found, editors complete
 //! and `aftermath list keys` describes its keys. An option that is `required` must be there.
 
+pub use aftermath_input::{Malformed, TUPLES_MAX};
+
 use crate::application_sections::{InputTable, OutputTable, ServerEntry};
 use crate::expect::Expect;
 use crate::fault_table::FaultConfig;
@@ -24,9 +26,6 @@ use serde_json::{Map, Value};
 use smart_default::SmartDefault;
 use std::borrow::Cow;
 use std::collections::BTreeMap;
-
-/// Most tuples of a run.
-pub const TUPLES_MAX: u64 = 5_000_000;
 
 /// The top-level keys that apply to the whole file.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
@@ -368,27 +367,6 @@ pub struct Input {
     /// end of the stream do not change. Formulas still refer to the whole stream.
     #[schemars(length(min = 1))]
     pub only: Option<Vec<TupleRange>>,
-}
-
-#[derive(
-    Clone,
-    Copy,
-    Debug,
-    Default,
-    PartialEq,
-    Eq,
-    PartialOrd,
-    Ord,
-    Hash,
-    Serialize,
-    Deserialize,
-    JsonSchema,
-)]
-#[serde(rename_all = "kebab-case")]
-pub enum Malformed {
-    #[default]
-    Refuse,
-    Skip,
 }
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]

@@ -3,9 +3,6 @@
 
 mod cycle;
 mod drawn;
-mod events;
-mod kept;
-mod pace;
 mod service;
 
 pub use crate::expect::{Bound, DeliveryWord, Expect, MemoryWord, Observed, Quantity};
@@ -13,11 +10,9 @@ pub use crate::fault_table::{FaultAt, FaultConfig, FaultPlace, LinkEnd, PointNod
 pub use crate::sections::{Cluster, Engine};
 pub use crate::swarm::Swarm;
 pub use crate::worlds::Worlds;
+pub use aftermath_input::{Columns, Event, Events, Kept, Pace, Recording};
 pub use cycle::EXTREME_STEPS;
 pub use drawn::Draws;
-pub use events::{Columns, Event, Events};
-pub use kept::Kept;
-pub use pace::Pace;
 pub use service::{AnyCase, ClusterSource, Generated, ServiceCase, ServiceConfig};
 
 use aftermath_core::Registry;
@@ -26,11 +21,11 @@ use aftermath_core::units::Share;
 use aftermath_systems::dataflow::Graph;
 use aftermath_systems::options::Options;
 use aftermath_systems::planted_bugs::Bug;
-use aftermath_systems::protocol::{Field, Nanos};
+use aftermath_systems::protocol::Nanos;
 use aftermath_systems::strategy::StrategyEntry;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::Arc;
 
 /// The notes of a run that goes on for so many sampling instants stay below a gigabyte.
@@ -309,16 +304,4 @@ impl InputConfig {
             (Pace::Recorded { .. }, _) => 0,
         }
     }
-}
-
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Recording {
-    /// The file it was read from.
-    pub file: PathBuf,
-    /// The rows, in file order.
-    pub rows: Vec<Vec<Field>>,
-    /// Text of each symbol, by number.
-    pub symbols: Vec<String>,
-    /// What may not be read as the user means it.
-    pub warnings: Vec<String>,
 }

@@ -1,18 +1,37 @@
 //! Recorded streams with the fixed, typed columns of a pipeline.
 
-use crate::config::Recording;
-use crate::sections::TUPLES_MAX;
+use crate::TUPLES_MAX;
 use crate::symbols::{self, Symbols};
+use aftermath_core::hash::TraceHash;
 use aftermath_systems::pipelines::{Column, ColumnType};
 use aftermath_systems::protocol::{Field, Symbol};
 use aftermath_tables::diagnostic::{Diagnostic, Problem, whole};
 use aftermath_tables::files::Unread;
 use aftermath_tables::{Layout, Row, meaning};
 use chrono::NaiveDateTime;
-use std::path::Path;
+use std::hash::Hash;
+use std::path::{Path, PathBuf};
 
 /// A wrong file is wrong in every row: the first problems say it.
 const PROBLEMS_MAX: usize = 10;
+
+/// The rows of a recorded stream.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Recording {
+    /// The file it was read from.
+    pub file: PathBuf,
+    /// The rows, in file order.
+    pub rows: Vec<Vec<Field>>,
+    /// Text of each symbol, by number.
+    pub symbols: Vec<String>,
+    /// What may not be read as the user means it.
+    pub warnings: Vec<String>,
+}
+
+/// Takes the rows of a recording, or its absence, into a hash, but not where they were read from.
+pub fn hash(recording: Option<&Recording>, hasher: &mut TraceHash) {
+    recording.map(|read| (&read.rows, &read.symbols)).hash(hasher);
+}
 
 /// Why a recorded stream cannot be had.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -3,27 +3,23 @@
 //! Pipelines that take generated tuples take them too: a key, a number, and the time at which each
 //! event came.
 
-mod rows;
-
-use crate::config::{Columns, Events, InputConfig};
-use crate::sections::Input;
-use crate::settings::Settings;
-use aftermath_record::words::plural;
+use crate::events::{Columns, Events};
+use crate::rows::{Drafts, Refused};
+use aftermath_core::hash::TraceHash;
 use aftermath_tables::diagnostic::{Diagnostic, Problem, whole};
 use aftermath_tables::files::Unread;
 use aftermath_tables::{Head, Layout};
-use rows::{Drafts, Refused};
 use std::collections::BTreeMap;
-use std::hash::{Hash, Hasher};
+use std::hash::Hash;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError};
 
 /// The keys of `[input]` that name columns.
-const COLUMNS: [&str; 3] = ["key", "value", "time"];
+pub const COLUMNS: [&str; 3] = ["key", "value", "time"];
 
 /// Why there are no events.
 #[derive(Clone, Debug)]
-enum Failure {
+pub enum Failure {
     /// The file cannot be read.
     File(String),
     /// The file has no column of the name that this key gives.
@@ -32,7 +28,8 @@ enum Failure {
     Rows { number: usize, can_skip: bool },
 }
 
-type ReadAs = (PathBuf, Option<u64>, Columns);
+/// A file, how many of its rows are read, and from which columns.
+pub type ReadAs = (PathBuf, Option<u64>, Columns);
 
 /// Files with events, each read once however many cases use it.
 #[derive(Debug, Default)]
@@ -40,7 +37,7 @@ pub struct EventFiles(Mutex<BTreeMap<ReadAs, Result<Arc<Events>, Failure>>>);
 
 impl EventFiles {
     /// Takes all events that were read into a hash, but not where they were read from.
-    pub fn hash(&self, hasher: &mut impl Hasher) {
+    pub fn hash(&self, hasher: &mut TraceHash) {
         let files = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         for ((_, take, columns), events) in files.iter() {
             let read = events.as_ref().map(|events| (&events.list, &events.keys));
@@ -48,10 +45,14 @@ impl EventFiles {
         }
     }
 
-    fn get(
+    /// The events of a file. When it is first read, `elsewhere` gets the problems of its rows.
+    ///
+    /// # Errors
+    /// Returns why there are no events.
+    pub fn get(
         &self,
         key: ReadAs,
-        elsewhere: impl Fn(Vec<Diagnostic>),
+        elsewhere: &dyn Fn(Vec<Diagnostic>),
     ) -> Result<Arc<Events>, Failure> {
         let mut files = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let (path, take, columns) = key.clone();
@@ -64,7 +65,7 @@ fn load(
     path: &Path,
     take: Option<u64>,
     columns: &Columns,
-    elsewhere: impl Fn(Vec<Diagnostic>),
+    elsewhere: &dyn Fn(Vec<Diagnostic>),
 ) -> Result<Events, Failure> {
     let file = path.display().to_string();
     let refused = |Refused { problems, can_skip }| {
@@ -127,64 +128,5 @@ fn no_column(key: &str, name: &str, head: &Head) -> Problem {
         let near = head.nearest(name);
         let near = near.map_or(String::new(), |near| format!("did you mean `{near}`? "));
         Problem::new(missing).help(head.doubt().unwrap_or(format!("{near}{columns}")))
-    }
-}
-
-/// Reads the events that `[input]` names.
-pub fn read(
-    settings: &Settings,
-    said: &Input,
-    files: &EventFiles,
-    folder: &Path,
-) -> Option<InputConfig> {
-    let file = said.recorded.as_ref()?;
-    let columns = Columns {
-        key: said.key.clone().unwrap_or_default(),
-        value: said.value.clone(),
-        time: said.time.clone(),
-        malformed: said.malformed,
-        all: said.columns.clone().unwrap_or_default(),
-    };
-    let elsewhere = |list| settings.errors.elsewhere(list);
-    let (at, wrong) = match files.get((folder.join(file), said.take, columns), elsewhere) {
-        Ok(events) => {
-            let rows = events.list.len() as u64;
-            if said.take.is_some_and(|take| take > rows) {
-                let wrong =
-                    Problem::new(format!("the recorded stream has only {}", plural(rows, "row")));
-                settings.error("input.take", wrong);
-            }
-            return Some(InputConfig::Events(events));
-        }
-        Err(Failure::Column(key, wrong)) if settings.get(&format!("input.{key}")).is_some() => {
-            (key, wrong)
-        }
-        Err(Failure::Column(_, wrong)) => ("recorded", wrong),
-        Err(Failure::File(why)) => {
-            let wrong = Problem::new(format!("cannot read `{file}`: {why}"));
-            ("recorded", wrong.help("a path is relative to the scenario's directory"))
-        }
-        Err(Failure::Rows { number, can_skip }) => {
-            let problems = if number == 1 { "an error" } else { "errors" };
-            let wrong = Problem::new(format!("the recorded stream `{file}` has {problems}"));
-            let help = "correct them, or skip malformed rows: malformed = \"skip\"";
-            ("recorded", if can_skip { wrong.help(help) } else { wrong })
-        }
-    };
-    settings.error(&format!("input.{at}"), wrong);
-    None
-}
-
-/// Refuses keys that are about events where the input has none: `kind` is its key, `reads` what
-/// the pipeline reads. A case that sets another input need not unset them.
-pub fn refuse_keys(settings: &Settings, kind: &str, reads: &str) {
-    for key in COLUMNS.into_iter().chain(["columns", "malformed"]) {
-        let path = format!("input.{key}");
-        let is_meant = settings.is_set(&path) || !settings.is_set(&format!("input.{kind}"));
-        if settings.get(&path).is_some() && is_meant {
-            let wrong =
-                Problem::new(format!("`{key}` applies to your recorded events, not to {reads}"));
-            settings.key_error(&path, wrong.help("remove the key"));
-        }
     }
 }

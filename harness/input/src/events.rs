@@ -1,8 +1,30 @@
 //! Recorded input: rows of a file of which a scenario names the columns.
 
-use crate::sections::Malformed;
 use aftermath_systems::protocol::Nanos;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
 use std::path::PathBuf;
+
+#[derive(
+    Clone,
+    Copy,
+    Debug,
+    Default,
+    PartialEq,
+    Eq,
+    PartialOrd,
+    Ord,
+    Hash,
+    Serialize,
+    Deserialize,
+    JsonSchema,
+)]
+#[serde(rename_all = "kebab-case")]
+pub enum Malformed {
+    #[default]
+    Refuse,
+    Skip,
+}
 
 /// The columns that a scenario names, and what it does with malformed rows.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]

@@ -1,7 +1,7 @@
 //! Rows as events: the keys are numbered, the numbers have one scale and the times one beginning.
 
-use crate::config::{Columns, Event, Events};
-use crate::sections::{Malformed, TUPLES_MAX};
+use crate::TUPLES_MAX;
+use crate::events::{Columns, Event, Events, Malformed};
 use crate::symbols::{self, Symbols};
 use aftermath_systems::protocol::Nanos;
 use aftermath_tables::clock::{self, Clock, Stamp};
