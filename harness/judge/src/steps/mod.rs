@@ -17,10 +17,12 @@
 //! | `order` | puts the steps into the order of the program |
 //! | `sizes` | merges the sizes of messages that differ by a few bytes |
 //! | `idle` | tells whether a node was only waiting for an input |
+//! | [`sightings`] | samples the points at which the search of a cluster can aim |
 
 mod idle;
 mod key;
 mod order;
+pub mod sightings;
 pub mod sizes;
 #[cfg(test)]
 mod tests;

@@ -1,0 +1,200 @@
+//! Samples the points of a run for the aimed search of a cluster, which aims later faults at them.
+//!
+//! A run has up to half a million points, and at most two of each step are kept. An *episode* is a
+//! group of faults and bursts that belong together, and an *edge* is a time at which one of them
+//! starts, or a fault ends.
+
+use aftermath_core::cluster::{CLIENTS, ClusterSpec};
+use aftermath_core::points::{Action, Message, Point};
+use aftermath_core::seed::{Draw, Seed};
+use aftermath_core::workload::{Burst, Recorded};
+use aftermath_systems::protocol::{MILLISECOND, Nanos};
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+
+/// Outside a burst, only so many points of a step count after each edge of an episode. Later ones
+/// would need long windows.
+const NTH_MAX: u64 = 4;
+/// Log lines of a node are one moment unless it does something else between them, or waits so long.
+const SAME_MOMENT_NS: Nanos = 5 * MILLISECOND;
+
+/// One point of a step.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct Sighting {
+    /// The role and the step. Messages of an unknown protocol share a class if their sizes are close.
+    pub class: String,
+    /// Whether its name says what the node does, which the size of a message does not.
+    pub has_telling_name: bool,
+    /// The name of the step, with the role of its peer.
+    pub step: String,
+    pub kind: StepKind,
+    pub node: String,
+    pub role: String,
+    pub peer_is_node: bool,
+    /// Whether a fault here differs from one at the node's previous point. Of the lines that a node
+    /// logs in a row, only the first is distinct.
+    pub is_distinct: bool,
+    /// The number of its episode in the joined schedule.
+    pub episode: usize,
+    /// The last edge of the episode before it. This time and the next count from the episode's start.
+    pub from_ns: Nanos,
+    pub at_ns: Nanos,
+    /// Its number among the node's points of this step since that edge.
+    pub nth: u64,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub enum StepKind {
+    Send,
+    Answer,
+    Receipt,
+    File,
+    LogLine,
+}
+
+/// The points that are kept of one class.
+struct Kept {
+    /// The one that needs the least time, so that more episodes fit into a run.
+    soonest: Sighting,
+    drawn: Sighting,
+    /// The number of points from which `drawn` was drawn.
+    count: u64,
+}
+
+/// The time from one edge of an episode to the next edge.
+pub struct Stretch<'a> {
+    /// The number of the episode.
+    pub episode: usize,
+    pub bursts: &'a [Burst],
+    pub episode_start_ns: Nanos,
+    /// Its start within the episode.
+    pub from_ns: Nanos,
+}
+
+impl Stretch<'_> {
+    fn starts_at_ns(&self) -> Nanos {
+        self.episode_start_ns + self.from_ns
+    }
+}
+
+/// What is kept of the points of a run.
+pub struct Sample {
+    /// The classes of the steps that came before the first fault.
+    pub ordinary: Vec<String>,
+    /// For each class, its soonest point, and one that the seed drew if that is another.
+    pub steps: Vec<Sighting>,
+}
+
+/// Samples the points of a run. `stretches` are in the order of time, and the first is the time
+/// before any fault.
+pub fn sample(stretches: &[Stretch], spec: &ClusterSpec, run: &Recorded, seed: Seed) -> Sample {
+    let draw = &mut seed.stream("swarm/sightings");
+    let mut kept: BTreeMap<String, Kept> = BTreeMap::new();
+    let mut ordinary = Vec::new();
+    for sighting in walk(stretches, spec, run) {
+        if sighting.episode == 0 && !kept.contains_key(&sighting.class) {
+            ordinary.push(sighting.class.clone());
+        }
+        keep(&mut kept, sighting, draw);
+    }
+    let mut steps = Vec::new();
+    for Kept { soonest, drawn, .. } in kept.into_values() {
+        let other = (drawn != soonest).then_some(drawn);
+        steps.extend([soonest].into_iter().chain(other));
+    }
+    Sample { ordinary, steps }
+}
+
+fn keep(kept: &mut BTreeMap<String, Kept>, sighting: Sighting, draw: &mut Draw) {
+    let Some(class) = kept.get_mut(&sighting.class) else {
+        let first = Kept { soonest: sighting.clone(), drawn: sighting, count: 1 };
+        kept.insert(first.drawn.class.clone(), first);
+        return;
+    };
+    let rank = |sighting: &Sighting| (!sighting.is_distinct, sighting.at_ns);
+    if rank(&sighting) < rank(&class.soonest) {
+        class.soonest = sighting.clone();
+    }
+    class.count += 1;
+    if draw.below(class.count) == 0 {
+        class.drawn = sighting;
+    }
+}
+
+/// The points at which a later run can aim, in the order of time.
+fn walk(stretches: &[Stretch], spec: &ClusterSpec, run: &Recorded) -> Vec<Sighting> {
+    let roles: BTreeMap<String, &str> =
+        spec.nodes().map(|(node, role)| (node, role.name.as_str())).collect();
+    let mut points: Vec<&Point> = run.points.list.iter().chain(&run.points.log_lines).collect();
+    points.sort_by_key(|point| point.at_ns);
+
+    let mut stretches = stretches.iter().peekable();
+    let mut stretch = stretches.next().expect("the time before the first fault is a stretch");
+    let mut counts: BTreeMap<(&str, &Action, Option<&str>), u64> = BTreeMap::new();
+    let mut last_lines: BTreeMap<&str, Nanos> = BTreeMap::new();
+    let mut sightings = Vec::new();
+    for point in points {
+        while let Some(next) = stretches.next_if(|next| next.starts_at_ns() <= point.at_ns) {
+            stretch = next;
+            counts.clear();
+        }
+        let node = point.node.as_str();
+        let Some(role) = roles.get(node) else { continue };
+        let kind = kind_of(&point.action);
+        let previous_line = match kind {
+            StepKind::LogLine => last_lines.insert(node, point.at_ns),
+            _ => last_lines.remove(node).and(None),
+        };
+        let peer = point.peer.as_ref().map(|peer| peer.host.as_str());
+        let peer_role = peer.and_then(|peer| roles.get(peer).copied());
+        let peers = peer.map(|_| peer_role.unwrap_or(CLIENTS));
+        let nth = counts.entry((node, &point.action, peers)).or_default();
+        *nth += 1;
+        let at_ns = point.at_ns - stretch.episode_start_ns;
+        if *nth > NTH_MAX && !is_in_burst(stretch.bursts, at_ns) {
+            continue;
+        }
+        let sized = size_class(&point.action);
+        sightings.push(Sighting {
+            class: format!("{role}: {}", sized.as_ref().unwrap_or(&point.action).name(peers)),
+            has_telling_name: sized.is_none(),
+            step: point.action.name(peers),
+            kind,
+            node: node.to_string(),
+            role: (*role).to_string(),
+            peer_is_node: peer_role.is_some(),
+            is_distinct: previous_line.is_none_or(|line_ns| point.at_ns > line_ns + SAME_MOMENT_NS),
+            episode: stretch.episode,
+            from_ns: stretch.from_ns,
+            at_ns,
+            nth: *nth,
+        });
+    }
+    sightings
+}
+
+fn is_in_burst(bursts: &[Burst], at_ns: Nanos) -> bool {
+    bursts.iter().any(|burst| (burst.at_ns..burst.at_ns + burst.for_ns).contains(&at_ns))
+}
+
+fn kind_of(action: &Action) -> StepKind {
+    match action {
+        Action::Send(_) => StepKind::Send,
+        Action::Answer(_) => StepKind::Answer,
+        Action::Receive(_) | Action::Reply(..) => StepKind::Receipt,
+        Action::File(..) => StepKind::File,
+        Action::Log(_) => StepKind::LogLine,
+    }
+}
+
+/// The action with its size rounded up to a power of two, if it is named by a size.
+fn size_class(action: &Action) -> Option<Action> {
+    let rounded = |bytes: &u64| Message::Sized(bytes.next_power_of_two());
+    match action {
+        Action::Send(Message::Sized(bytes)) => Some(Action::Send(rounded(bytes))),
+        Action::Reply(Message::Sized(bytes), content) => {
+            Some(Action::Reply(rounded(bytes), *content))
+        }
+        _ => None,
+    }
+}
