@@ -4,6 +4,8 @@ use crate::history::Operation;
 use std::collections::BTreeMap;
 
 /// The place of an invocation or a completion among all others: its time, and a tie-breaker.
+///
+/// Lists are sorted by it with `sort_by_cached_key`, because all such calls share one compiled sort.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub(crate) struct Moment(u64, usize);
 

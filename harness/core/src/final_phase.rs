@@ -9,6 +9,7 @@
 
 use crate::workload::WorkloadPlan;
 use aftermath_check::{Call, DataType, Generator, Model, Operation, Outcome, Value, is_complete};
+use aftermath_units::sorting::sort;
 use aftermath_units::{MILLISECOND, Nanos};
 
 const FIRST_PAUSE_NS: Nanos = 50 * MILLISECOND;
@@ -150,7 +151,7 @@ impl FinalPhase {
         if let Stage::Round { results, pending: most_pending, .. } = &mut self.stage {
             let mut value = value.clone();
             if let Value::List(values) = &mut value {
-                values.sort();
+                sort(values);
             }
             results.push(value);
             *most_pending = pending.max(*most_pending);

@@ -19,13 +19,13 @@ pub mod points;
 mod registry;
 pub mod seed;
 pub mod servers;
-pub mod sorting;
 pub mod stopped;
 pub mod survival;
 pub mod units;
 pub mod workload;
 
 pub use aftermath_check as check;
+pub use aftermath_units::sorting;
 pub use registry::{
     ClusterBackend, EngineEntry, OptionDoc, OptionKind, Options, PROMISES, Program, Registry,
     ServiceEntry,

@@ -46,6 +46,7 @@
 //! fault interrupts is cut off there, and is a lower bound too.
 
 use crate::lateness::{Affected, ExpectedOutput, Fate, FaultSpan, Timing, affected};
+use aftermath_core::sorting::sort_by_key;
 use aftermath_record::record::{Disruption, Time};
 use aftermath_systems::protocol::Nanos;
 use std::iter::Peekable;
@@ -123,7 +124,7 @@ impl Account<'_> {
         let mut parts = vec![Part::default(); part_count];
         let mut not_yet_due = affected.iter().peekable();
         let mut replacements = self.replacements.clone();
-        replacements.sort_by_key(|replacement| replacement.from);
+        sort_by_key(&mut replacements, |replacement| replacement.from);
         let mut not_yet_replaced = replacements.iter().peekable();
         for (at, route) in self.arrivals() {
             self.mark_overdue_before(at, &mut not_yet_due, &mut parts);

@@ -1,5 +1,6 @@
 //! Mistakes in a file as people see them: place, message and remedy.
 
+use aftermath_units::sorting::sort_by_key;
 use std::fmt;
 use std::ops::Range;
 
@@ -60,7 +61,7 @@ pub struct Diagnostics(Vec<Diagnostic>);
 impl Diagnostics {
     /// Sorts them by place and keeps one of each.
     pub fn new(mut list: Vec<Diagnostic>) -> Self {
-        list.sort_by_cached_key(|d| {
+        sort_by_key(&mut list, |d| {
             (d.file.clone(), d.place.as_ref().map(|p| (p.line, p.column)), d.message.clone())
         });
         list.dedup();

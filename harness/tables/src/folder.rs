@@ -7,6 +7,7 @@ use crate::logs::{self, Markers};
 use crate::progress::Progress;
 use crate::unfinished::Kind;
 use aftermath_record::words::plural;
+use aftermath_units::sorting::sort_by_key;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsString;
 use std::io;
@@ -185,7 +186,7 @@ impl Listing<'_> {
 fn sorted_names(folder: &Path) -> io::Result<Vec<OsString>> {
     let entries = std::fs::read_dir(folder)?.map(|entry| Ok(entry?.file_name()));
     let mut names = entries.collect::<io::Result<Vec<OsString>>>()?;
-    names.sort_by_cached_key(|name| (natural(&name.to_string_lossy()), name.clone()));
+    sort_by_key(&mut names, |name| (natural(&name.to_string_lossy()), name.clone()));
     Ok(names)
 }
 

@@ -7,6 +7,7 @@
 
 mod fault_kind;
 pub mod options;
+pub mod sorting;
 
 pub use fault_kind::FaultKind;
 

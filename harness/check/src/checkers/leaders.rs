@@ -2,6 +2,7 @@
 
 use crate::history::Tenure;
 use crate::verdict::{Anomaly, AnomalyKind};
+use aftermath_units::sorting::sort_by_key;
 use std::collections::BTreeMap;
 
 /// A time during which several nodes led, with those that did at its start.
@@ -45,7 +46,7 @@ fn seconds(ns: u64) -> String {
 
 fn overlaps(tenures: &[Tenure]) -> Vec<Overlap<'_>> {
     let mut sorted: Vec<&Tenure> = tenures.iter().collect();
-    sorted.sort_by_key(|tenure| (tenure.from_ns, tenure.until_ns));
+    sort_by_key(&mut sorted, |tenure| (tenure.from_ns, tenure.until_ns));
     let mut leads_until: BTreeMap<&str, u64> = BTreeMap::new();
     let mut overlaps: Vec<Overlap> = Vec::new();
     for Tenure { node, from_ns, until_ns } in sorted {

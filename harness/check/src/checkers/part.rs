@@ -49,7 +49,7 @@ impl<'a> Part<'a> {
         }
         let mut parts: Vec<Part> = parts.into_values().collect();
         for part in &mut parts {
-            part.indices.sort_by_key(|index| order.invoked(*index));
+            part.indices.sort_by_cached_key(|index| order.invoked(*index));
         }
         parts
     }

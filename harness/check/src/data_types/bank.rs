@@ -9,6 +9,7 @@ use crate::options::CheckOptions;
 use crate::value::Value;
 use crate::verdict::AnomalyKind;
 use crate::workload::{Draws, Turn, Workload};
+use aftermath_units::sorting::sort_by_key;
 use std::collections::BTreeMap;
 
 pub(super) static DATA_TYPE: DataType = DataType {
@@ -149,7 +150,7 @@ fn check(part: &Part, options: &CheckOptions, findings: &mut Findings) {
     };
     let proof = totals.remove(&right).map(|reads| reads[0]);
     let mut wrong = Vec::from_iter(totals);
-    wrong.sort_by_key(|(_, reads)| reads[0]);
+    sort_by_key(&mut wrong, |(_, reads)| reads[0]);
     for (total, reads) in wrong {
         let witness = Vec::from_iter(proof.into_iter().chain([reads[0]]));
         let example = format!("{total} instead of {right}");

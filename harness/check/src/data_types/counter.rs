@@ -285,7 +285,7 @@ fn check(part: &Part, options: &CheckOptions, findings: &mut Findings) {
 fn raise_by_earlier_reads(part: &Part, reads: &mut [Read], finals: &BTreeSet<usize>, due: &Sums) {
     let order = part.order;
     let mut by_end = reads.to_vec();
-    by_end.sort_by_key(|read| order.completed(read.index));
+    by_end.sort_by_cached_key(|read| order.completed(read.index));
     let mut by_end = by_end.into_iter().peekable();
     let total = due.before(Moment::NEVER).positive;
     let mut floor = (i128::MIN, None);

@@ -271,7 +271,7 @@ fn check_order(
     };
     deliveries.sort_by_key(|delivery| (order.invoked(delivery.dequeue), delivery.position));
     let mut by_end = deliveries.clone();
-    by_end.sort_by_key(|delivery| order.completed(delivery.dequeue));
+    by_end.sort_by_cached_key(|delivery| order.completed(delivery.dequeue));
     let mut by_end = by_end.into_iter().peekable();
     // Each late delivery, with the one that overtook it.
     let mut late = Vec::new();

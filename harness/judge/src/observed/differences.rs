@@ -4,6 +4,7 @@
 use super::budget::push;
 use super::listing::Listing;
 use super::pairs::{NONE, Pairs};
+use aftermath_core::sorting::sort_by_key;
 use std::convert::Infallible;
 
 /// The texts of so many reordered rows are prefetched at once.
@@ -56,7 +57,7 @@ impl Differences {
                 push(&mut all.further, (rank, copy));
             }
         }
-        all.further.sort_by_key(|(rank, _)| *rank);
+        sort_by_key(&mut all.further, |(rank, _)| *rank);
         all
     }
 

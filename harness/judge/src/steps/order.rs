@@ -5,6 +5,7 @@
 //! and no verdict depends on it.
 
 use super::key::Key;
+use aftermath_core::sorting::sort_by_key;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// A step that is made fewer times than this belongs to no loop.
@@ -32,7 +33,7 @@ pub fn program_order<'r, 'k>(
         earlier.push(key);
     }
     let mut order = with_replies_after_requests(&order);
-    order.sort_by_key(|key| key.role);
+    sort_by_key(&mut order, |key| key.role);
     for of_role in order.chunk_by_mut(|one, next| one.role == next.role) {
         start_at_input(of_role, &count);
     }

@@ -3,6 +3,7 @@
 
 use super::Disk;
 use super::types::{Handle, Lock, fail};
+use aftermath_core::sorting::sort_by_key;
 use std::io::Result;
 use std::ops::Range;
 
@@ -51,7 +52,7 @@ impl Disk {
         });
         *ranges = remains.filter(|(held, _)| !held.is_empty()).collect();
         ranges.extend(lock.map(|lock| (range, lock)));
-        ranges.sort_by_key(|(held, _)| held.start);
+        sort_by_key(ranges, |(held, _)| held.start);
         ranges.dedup_by(|(next, next_kind), (held, kind)| {
             let merges = held.end == next.start && kind == next_kind;
             if merges {

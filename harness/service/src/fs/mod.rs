@@ -15,6 +15,7 @@ pub use file::{File, OpenOptions};
 
 use crate::disk::{Kind, Open, Stat, Target};
 use crate::process::Process;
+use aftermath_core::sorting::sort;
 use open::OpenFile;
 use simulated::after_tick;
 use std::io::{Error, ErrorKind, Result};
@@ -157,6 +158,6 @@ pub async fn read_dir(path: impl AsRef<Path>) -> Result<Vec<PathBuf>> {
             paths.push(entry.path());
         }
     }
-    paths.sort();
+    sort(&mut paths);
     Ok(paths)
 }

@@ -13,6 +13,7 @@ use crate::judge::failed_checkpoints;
 use crate::judge::impact::FaultFacts;
 use crate::judge::timeouts::{injected_delay, recovery_timeout};
 use crate::world::run::RunLog;
+use aftermath_core::sorting::sort;
 use aftermath_systems::claim::FaultKind;
 use aftermath_systems::operator::OperatorClass;
 use aftermath_systems::plan::Plan;
@@ -54,7 +55,7 @@ pub fn outages(run: &RunLog, faults: &[FaultFacts], overloaded: bool) -> Vec<Out
             let mut is_prevented = false;
             let mut others: Vec<_> =
                 others().map(|other| (whole(other), other.kind.kills())).collect();
-            others.sort_unstable();
+            sort(&mut others);
             for (other, kills) in others {
                 if other.overlaps(failover) {
                     failover.extend(other);
@@ -78,7 +79,7 @@ pub fn outages(run: &RunLog, faults: &[FaultFacts], overloaded: bool) -> Vec<Out
             took_over.is_some_and(|at| failback.contains(at))
         }));
     }
-    all.sort_unstable();
+    sort(&mut all);
     all.dedup_by(|later, earlier| {
         let overlaps = later.overlaps(*earlier);
         if overlaps {

@@ -9,6 +9,7 @@
 
 use super::{PlannedFault, PlannedPlace, RunPlan};
 use aftermath_core::faults::{Effect, LinkEffect};
+use aftermath_core::sorting::sort;
 use aftermath_systems::operator::mix;
 use aftermath_systems::protocol::{Nanos, NodeId};
 use std::ops::Range;
@@ -119,7 +120,7 @@ impl RunPlan {
         // A connection goes both ways, whichever direction the fault names.
         let ends = pairs.iter().flat_map(|(from, to)| [(*from, *to), (*to, *from)]);
         let mut peers: Vec<_> = ends.filter(|(me, _)| *me == node).map(|end| end.1).collect();
-        peers.sort_unstable();
+        sort(&mut peers);
         peers.dedup();
         let contacts = self.contacts(node);
         peers.retain(|peer| contacts.contains(peer));

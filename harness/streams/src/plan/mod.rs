@@ -31,6 +31,7 @@ pub(crate) use schedule::{at_instant, still_bound};
 
 use aftermath_core::faults::{Effect, LinkEffect, StorageEffect};
 use aftermath_core::seed::Seed;
+use aftermath_core::sorting::sort;
 use aftermath_judge::plan::swarm::Drawn;
 use aftermath_scenario::config::RunConfig;
 use aftermath_scenario::sections::{Reads, Storage};
@@ -377,7 +378,7 @@ impl RunPlan {
         }
         let replicas = instances.iter().flat_map(|i| systems.instance(*i).replicas.iter().copied());
         let mut nodes: Vec<_> = replicas.filter(|other| *other != node).collect();
-        nodes.sort_unstable();
+        sort(&mut nodes);
         nodes.dedup();
         nodes
     }

@@ -3,6 +3,7 @@
 //! the judge afterwards.
 
 use super::{PlannedPlace, RunPlan};
+use aftermath_core::sorting::sort;
 use aftermath_systems::claim::{Downstream, FaultKind, Situation, UnderRepair};
 use aftermath_systems::operator::{OperatorClass, Span};
 use aftermath_systems::plan::{Dedup, EdgePlan, Plan, RegionPlan};
@@ -30,7 +31,7 @@ pub fn ends(systems: &Plan, place: &PlannedPlace, node: NodeId) -> Vec<OperatorI
     };
     let instances = nodes.into_iter().flat_map(operators);
     let mut all: Vec<_> = instances.map(|i| systems.instance(i).operator).collect();
-    all.sort_unstable();
+    sort(&mut all);
     all.dedup();
     all
 }
@@ -47,7 +48,7 @@ pub fn operators_hit(systems: &Plan, node: NodeId) -> Vec<OperatorId> {
         return vec![systems.instance(systems.node(node).instance).operator];
     };
     let mut all: Vec<_> = region.instances.iter().map(|i| systems.instance(*i).operator).collect();
-    all.sort_unstable();
+    sort(&mut all);
     all.dedup();
     all
 }

@@ -5,7 +5,7 @@
 
 use aftermath_core::faults::{Effect, LinkEffect};
 use aftermath_core::seed::Seed;
-use aftermath_core::sorting::sort_by_key;
+use aftermath_core::sorting::{sort, sort_by_key};
 use aftermath_judge::plan::instants::{Instants, Ordinal};
 use aftermath_scenario::config::{
     FaultAt, FaultConfig, FaultPlace, LinkEnd, PointNodes, RunConfig, Target,
@@ -137,7 +137,7 @@ fn trigger(plan: &Plan, at: &FaultAt) -> Option<Trigger> {
         }
         _ => return None,
     };
-    nodes.sort_unstable();
+    sort(&mut nodes);
     nodes.dedup();
     Some(Trigger { nodes, awaited, text })
 }
@@ -179,7 +179,7 @@ fn places(plan: &Plan, place: &FaultPlace) -> Vec<PlannedPlace> {
     if both {
         pairs.extend(pairs.clone().into_iter().map(|(from, to)| (to, from)));
     }
-    pairs.sort_unstable();
+    sort(&mut pairs);
     pairs.dedup();
     vec![PlannedPlace::Links { name, pairs }]
 }

@@ -7,7 +7,7 @@
 use super::{Assignment, contracts};
 use crate::plan::transfer;
 use aftermath_core::seed::Seed;
-use aftermath_core::sorting::sort_by_key;
+use aftermath_core::sorting::{sort, sort_by_key};
 use aftermath_scenario::config::{Rescaling, RunConfig};
 use aftermath_scenario::regions::{coordinator_name, regions};
 use aftermath_scenario::sections::{DuplicateCost, Reads};
@@ -291,7 +291,7 @@ fn add_streams(plan: &mut Plan) {
                 streams.push((*stream, fresh()));
             }
         }
-        streams.sort_unstable();
+        sort(&mut streams);
         let mut later_streams = Vec::new();
         if plan.rescale.is_some_and(|rescale| rescale.operator == operator) {
             later_streams.extend(streams.iter().map(|(stream, _)| (*stream, fresh())));

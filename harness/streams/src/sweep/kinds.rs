@@ -4,6 +4,7 @@
 use super::points::{Point, Points, victims};
 use crate::world::machine::EffectKind;
 use aftermath_core::faults;
+use aftermath_core::sorting::sort;
 use aftermath_systems::claim::FaultKind;
 use aftermath_systems::plan::Plan;
 use aftermath_systems::protocol::NodeId;
@@ -75,7 +76,7 @@ impl Faults {
         all.extend(
             nodes.filter(|node| self.sources && systems.is_source(systems.node(*node).instance)),
         );
-        all.sort_unstable();
+        sort(&mut all);
         all
     }
 

@@ -6,7 +6,7 @@ use super::fork::{BaseRun, SweepContext, record_steps};
 use super::kinds::{FAULTS, Faults};
 use super::points::{Point, points};
 use super::rejoin::checkpoint_ns;
-use aftermath_core::sorting::sort_by_key;
+use aftermath_core::sorting::{sort, sort_by_key};
 use aftermath_systems::claim::FaultKind;
 use std::collections::BTreeMap;
 
@@ -28,7 +28,7 @@ pub fn firsts(context: &SweepContext) -> Vec<(usize, Failure)> {
         let failure = |number: usize| (number, Failure { address: points[number].address, kind });
         firsts.extend(nearest.into_values().map(failure));
     }
-    firsts.sort_unstable();
+    sort(&mut firsts);
     firsts
 }
 
@@ -87,7 +87,7 @@ pub fn sample(
         ranked = by_turn.into_iter().map(|(_, nth)| nth).collect();
     }
     ranked.truncate(most);
-    ranked.sort_unstable();
+    sort(&mut ranked);
     ranked.into_iter().map(|nth| seconds[nth]).collect()
 }
 
@@ -106,7 +106,7 @@ fn ranked(seed: u64, first: Failure, seconds: &[(Point, usize)]) -> Vec<usize> {
     let round = |round: usize| {
         let mut of_each: Vec<_> =
             strata.values().filter_map(|stratum| stratum.get(round)).copied().collect();
-        of_each.sort_unstable();
+        sort(&mut of_each);
         of_each
     };
     rounds.flat_map(round).map(|(_, nth)| nth).collect()

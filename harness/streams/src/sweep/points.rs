@@ -127,7 +127,7 @@ impl Points {
             kinds(number).for_each(|kind| of_kind[kind].push(number));
         }
         of_kind.retain(|places| !places.is_empty());
-        of_kind.sort_by_key(|places| std::cmp::Reverse(places.len()));
+        sort_by_key(&mut of_kind, |places| std::cmp::Reverse(places.len()));
         let mut seen = BTreeSet::new();
         let middles = of_kind.iter().map(|places| places[places.len() / 2]);
         middles.filter(|number| seen.insert(*number)).collect()

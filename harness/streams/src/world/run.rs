@@ -5,6 +5,7 @@ use crate::world::machine::{Exceeded, FaultHit, MachineLog, Touched};
 use crate::world::reader::{self, Observed};
 use crate::world::{self, Ended, EventWorld, Finished, World};
 use aftermath_core::hash::TraceHash;
+use aftermath_core::sorting::sort_by_key;
 use aftermath_judge::outputs::Delivery;
 use aftermath_systems::claim::FaultKind;
 use aftermath_systems::operator::Digest;
@@ -236,7 +237,7 @@ impl RunLog {
             hits.extend(node.log.hits.iter().map(|hit| (node_id, hit)));
         }
         hits.extend(self.links.iter().map(|(node, hit)| (*node, hit)));
-        hits.sort_by_key(|(_, hit)| (hit.at, hit.fault));
+        sort_by_key(&mut hits, |(_, hit)| (hit.at, hit.fault));
         hits
     }
 

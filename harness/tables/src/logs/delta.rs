@@ -6,6 +6,7 @@ use super::{LOG_MAX, entries, is_inside, names, refused, require_parquet};
 use crate::diagnostic::Diagnostic;
 use crate::files::{self, Part};
 use crate::partitions::unescaped;
+use aftermath_units::sorting::{sort, sort_by_key};
 use serde::Deserialize;
 use serde::de::IgnoredAny;
 use serde_json::Value;
@@ -115,7 +116,7 @@ pub fn parts(folder: &Path, asked: Option<&[String]>) -> Result<Vec<Part>, Diagn
     }
     require_parquet(folder, files.keys().map(Path::new), TABLE, EXPORT)?;
     let mut files = Vec::from_iter(files);
-    files.sort_by_key(|(_, (added, _))| *added);
+    sort_by_key(&mut files, |(_, (added, _))| *added);
     let part = |(path, (_, file)): (String, (u64, File))| {
         if file.deletion_vector.is_some() {
             return Err(unread("has a deletion vector"));
@@ -182,7 +183,7 @@ fn newest_state(log: &Path) -> Result<Vec<String>, Diagnostic> {
             format!("the commit {missing} is missing, and no plain checkpoint replaces it");
         return Err(refused(log, &message, &format!("copy the whole folder again, or {EXPORT}")));
     };
-    parts.sort();
+    sort(&mut parts);
     parts.extend(commits.into_iter().filter(|(later, _)| *later > version).map(|(_, name)| name));
     Ok(parts)
 }

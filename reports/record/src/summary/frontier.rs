@@ -9,6 +9,7 @@ use crate::summary::row::Row;
 use crate::words::history::main_guarantees;
 use crate::words::outcome::Delivery;
 use crate::words::{INCOMPLETE, title};
+use aftermath_units::sorting::{sort, sort_by};
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
@@ -202,14 +203,14 @@ pub fn frontiers(points: &[Point<'_>]) -> Vec<Frontier> {
         .filter_map(|(at, point)| Some((at, point.observed.as_ref().ok()?)))
         .collect();
     // Of equal points, the one with the stronger guarantee comes first.
-    eligible.sort_by(|(a, of_a), (b, of_b)| {
+    sort_by(&mut eligible, |(a, of_a), (b, of_b)| {
         let a = &points[*a];
         let b = &points[*b];
         let by_x = a.x.cost().total_cmp(&b.x.cost());
         by_x.then(a.y.cost().total_cmp(&b.y.cost())).then(of_a.cmp(of_b))
     });
     let mut guarantees: Vec<&Observed> = eligible.iter().map(|(_, observed)| *observed).collect();
-    guarantees.sort();
+    sort(&mut guarantees);
     guarantees.dedup();
     let mut frontiers = Vec::new();
     for guarantee in guarantees {

@@ -10,6 +10,7 @@ use crate::summary::application_runs::ApplicationRuns;
 use crate::summary::spread::Spread;
 use crate::summary::timed_crashes::RoleCrashes;
 use crate::words;
+use aftermath_units::sorting::sort_by_key;
 use std::collections::BTreeMap;
 
 /// The runs that are listed one by one.
@@ -226,7 +227,7 @@ impl HistoryRuns {
     /// of the first that held, the one with the median downtime.
     pub fn example(&self) -> Option<&Record> {
         let mut held: Vec<&Record> = self.candidates.iter().collect();
-        held.sort_by_key(|record| {
+        sort_by_key(&mut held, |record| {
             record.history.as_ref().map(|history| history.times().downtime.at_least_ns())
         });
         let in_doubt = self.inconclusive.as_ref().filter(|record| record.casts_doubt());

@@ -8,6 +8,7 @@ use crate::summary::row::Row;
 use crate::summary::{cost, frontier};
 use crate::words::outcome::{Delivery, Outcome};
 use crate::words::shown_case;
+use aftermath_units::sorting::{sort_by, sort_by_key};
 use std::cmp::Reverse;
 
 /// The most lines of the overview on the page and in its figures. A matrix of five strategies and
@@ -84,7 +85,7 @@ impl<'a> Overview<'a> {
         let cheapest_first = is_measured && (is_one_case || columns.len() > 1);
         if cheapest_first {
             let traffic = |line: &Line| line.mean(Quantity::BytesPerHopPpm).unwrap_or(0.0);
-            lines.sort_by(|a, b| traffic(a).total_cmp(&traffic(b)));
+            sort_by(&mut lines, |a, b| traffic(a).total_cmp(&traffic(b)));
         }
         Overview { columns, lines, cheapest_first, left_out }
     }
@@ -96,13 +97,13 @@ fn most_telling<'a>(lines: Vec<Line<'a>>, rows: &[Row], most: usize) -> Vec<Line
     let picks = frontier::frontiers(&points).into_iter().flat_map(|frontier| frontier.points);
     let picks: Vec<&Row> = picks.take(most / 2).map(|at| points[at].row).collect();
     let mut numbered: Vec<(usize, Line)> = lines.into_iter().enumerate().collect();
-    numbered.sort_by_cached_key(|(_, line)| {
+    sort_by_key(&mut numbered, |(_, line)| {
         let is_broken = line.rows.iter().any(|row| row.verdict() == Status::Broken);
         let is_pick = line.rows.iter().any(|row| picks.contains(row));
         Reverse((is_broken, is_pick, line.harm(), line.slowness()))
     });
     numbered.truncate(most);
-    numbered.sort_by_key(|(position, _)| *position);
+    sort_by_key(&mut numbered, |(position, _)| *position);
     numbered.into_iter().map(|(_, line)| line).collect()
 }
 

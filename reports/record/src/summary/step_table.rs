@@ -6,6 +6,7 @@
 
 use crate::format::record::{Record, Status};
 use crate::words::step_run::{Effect, Ending, LOST_REPLY};
+use aftermath_units::sorting::sort_by_key;
 
 /// The usual faults of a sweep, in the order of their columns. Any other follows them.
 const COLUMN_ORDER: [&str; 5] =
@@ -112,7 +113,7 @@ impl<'a> StepTable<'a> {
         let outcomes = self.cells().flat_map(|cell| &cell.outcomes).copied();
         let mut findings: Vec<&StepOutcome> =
             outcomes.filter(|outcome| outcome.ending.status() != Status::Held).collect();
-        findings.sort_by_key(|outcome| outcome.ending);
+        sort_by_key(&mut findings, |outcome| outcome.ending);
         findings
     }
 }
@@ -121,7 +122,7 @@ impl<'a> StepTable<'a> {
 pub fn columns<'a>(rows: &[StepRow<'a>]) -> Vec<&'a str> {
     let in_use = rows.iter().flat_map(|row| &row.cells).filter(|cell| cell.planned > 0);
     let mut faults: Vec<&str> = in_use.map(|cell| cell.fault).collect();
-    faults.sort_by_key(|fault| {
+    sort_by_key(&mut faults, |fault| {
         let usual = COLUMN_ORDER.iter().position(|known| known == fault);
         (usual.unwrap_or(COLUMN_ORDER.len()), *fault)
     });

@@ -9,6 +9,7 @@ use crate::format::record::{Record, Status};
 use crate::summary::step_table::{StepCell, StepOutcome, StepRow, StepTable};
 use crate::words::distinct;
 use crate::words::step_run::{Ending, effects};
+use aftermath_units::sorting::sort_by_key;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -109,7 +110,7 @@ impl SweptRuns {
         let is_new = |note: &String| first.is_none_or(|history| !history.notes.contains(note));
         let new = self.notes.iter().filter(|(note, _)| is_new(note));
         let mut notes: Vec<(&str, u64)> = new.map(|(note, runs)| (note.as_str(), *runs)).collect();
-        notes.sort_by_key(|(_, runs)| Reverse(*runs));
+        sort_by_key(&mut notes, |(_, runs)| Reverse(*runs));
         notes
     }
 }
@@ -160,7 +161,7 @@ fn with_trials<'a>(
     trials: &'a BTreeMap<Place, Trials>,
 ) -> Vec<StepRow<'a>> {
     let mut in_order: Vec<(&Place, &Trials)> = trials.iter().collect();
-    in_order.sort_by_key(|(_, trials)| trials.earliest);
+    sort_by_key(&mut in_order, |(_, trials)| trials.earliest);
     for (place, trials) in in_order {
         let cell = cell_of(row_of(&mut rows, &place.role, &place.step), &place.fault);
         cell.outcomes = trials.outcomes.values().collect();

@@ -27,7 +27,7 @@ pub(super) fn refute(machine: &Machine) -> Option<Vec<usize>> {
     // For the certain writes: the completion, and the last of them to be invoked so far.
     let certain = steps.iter().filter(|step| step.is_required && step.action.writes().is_some());
     let mut certain = Vec::from_iter(certain.map(|step| (step.completed, step)));
-    certain.sort_by_key(|(completed, _)| *completed);
+    certain.sort_by_cached_key(|(completed, _)| *completed);
     for at in 1..certain.len() {
         if certain[at - 1].1.invoked > certain[at].1.invoked {
             certain[at].1 = certain[at - 1].1;

@@ -134,7 +134,7 @@ impl<'a> Search<'a> {
             (step.completed == Moment::NEVER).then(|| latest.insert(step.action, position))?
         });
         let mut by_completion: Vec<usize> = (0..required.len()).collect();
-        by_completion.sort_by_key(|position| required[*position].completed);
+        by_completion.sort_by_cached_key(|position| required[*position].completed);
         Search {
             machine,
             twins: twins.collect(),

@@ -154,7 +154,7 @@ impl Graph {
         let mut done = by_invocation(versions);
         let order = versions.order;
         done.retain(|at| versions.history[*at as usize].is_ok());
-        done.sort_by_key(|at| order.completed(*at as usize));
+        done.sort_by_cached_key(|at| order.completed(*at as usize));
         let mut done = done.into_iter().peekable();
         let mut now = NONE;
         for at in invoked {
@@ -259,6 +259,6 @@ impl Graph {
 fn by_invocation(versions: &Versions) -> Vec<u32> {
     let mut all = Vec::from_iter(0..versions.history.len() as u32);
     all.retain(|at| versions.is_committed[*at as usize]);
-    all.sort_by_key(|at| versions.order.invoked(*at as usize));
+    all.sort_by_cached_key(|at| versions.order.invoked(*at as usize));
     all
 }

@@ -27,6 +27,7 @@ use crate::isolation::{Cycles, Isolation, Kept};
 use crate::options::{Budget, CheckOptions};
 use crate::order::Order;
 use crate::verdict::AnomalyKind;
+use aftermath_units::sorting::sort_by_key;
 use cycles::Cycle;
 use graph::{Graph, View};
 use search::Answer;
@@ -77,7 +78,7 @@ pub(crate) fn check(mut versions: Versions, budget: Budget, findings: &mut Findi
         for has_order in [false, true].into_iter().take(1 + usize::from(may_need_order)) {
             let mut found = cycles::find(&graph, View { class, has_order });
             found.retain(|cycle| cycle.class() == class);
-            found.sort_by_key(|cycle| cycle.0.len());
+            sort_by_key(&mut found, |cycle| cycle.0.len());
             found.iter().for_each(|cycle| report(&versions, cycle, findings));
             if !found.is_empty() {
                 break;

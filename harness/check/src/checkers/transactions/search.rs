@@ -14,6 +14,7 @@ use super::schedule;
 use super::versions::{NONE, Succession, Versions, part, starts};
 use crate::isolation::Cycles;
 use crate::verdict::DependencyKind;
+use aftermath_units::sorting::sort_by_key;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// What a round costs beyond the size of its graphs, in steps.
@@ -106,7 +107,7 @@ impl Search<'_, '_> {
             let Some(mut all) = self.round().filter(|_| depth <= DEPTH_MAX) else {
                 return Answer::OutOfSteps;
             };
-            all.sort_by_key(|found| (found.free.len(), found.cycle.0.len()));
+            sort_by_key(&mut all, |found| (found.free.len(), found.cycle.0.len()));
             match all.first().map(|found| found.free.len()) {
                 None => return Answer::Ordered,
                 Some(1) => {
@@ -171,7 +172,7 @@ impl Search<'_, '_> {
         let versions = &mut *self.versions;
         let mut all = versions.written.clone();
         all.retain(|version| versions.is_installed(*version));
-        all.sort_by_cached_key(|it| {
+        sort_by_key(&mut all, |it| {
             (versions.get(*it).key, ranks[2 * versions.get(*it).writer as usize])
         });
         for pair in all.windows(2) {

@@ -63,7 +63,7 @@ fn stronger_levels(versions: &Versions) -> Vec<Isolation> {
 fn has_overlap_in_a_session(versions: &Versions) -> bool {
     let order = versions.order;
     let mut transactions: Vec<usize> = (0..versions.history.len()).collect();
-    transactions.sort_by_key(|index| order.invoked(*index));
+    transactions.sort_by_cached_key(|index| order.invoked(*index));
     let mut latest = BTreeMap::new();
     for index in transactions {
         let operation = &versions.history[index];

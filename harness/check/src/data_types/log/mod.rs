@@ -360,7 +360,7 @@ impl<'a> Log<'a, '_> {
                 [first, second, ..] => (TWO_VALUES, vec![first, second]),
                 _ => (REUSED, Vec::from_iter(values.iter().take(2))),
             };
-            two.sort_by_key(|(_, claim)| self.part.order.completed(claim.by));
+            two.sort_by_cached_key(|(_, claim)| self.part.order.completed(claim.by));
             let first = two[0].0;
             let second = two[1].0;
             let example = format!("{first} and {second} at {offset} of partition {partition}");

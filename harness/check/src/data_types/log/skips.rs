@@ -126,7 +126,7 @@ struct Advance<'a> {
 /// as after a restart, advances again when it passes its furthest record.
 fn advances<'a>(log: &Log<'a, '_>, polls: &[usize]) -> Vec<Advance<'a>> {
     let mut polls = polls.to_vec();
-    polls.sort_by_key(|poll| log.part.order.completed(*poll));
+    polls.sort_by_cached_key(|poll| log.part.order.completed(*poll));
     let mut furthest: BTreeMap<&Value, Polled> = BTreeMap::new();
     let mut advances = Vec::new();
     for poll in polls {

@@ -10,6 +10,7 @@ mod table;
 
 use crate::disk::{self, Disk, Fsync, Handle, OPERATION};
 use crate::process::{Point, Process};
+use aftermath_core::sorting::sort_by;
 use aftermath_interpose::files::{
     AddressSpace, At, Caller, Descriptor, Entry, Files, Kind, Lock, Open, Stat, Target,
 };
@@ -112,7 +113,7 @@ fn has_real_entries(disk: &Disk, at: disk::At) -> Result<bool> {
 fn entries(disk: &Disk, dir: Handle) -> Result<Vec<Entry>> {
     let mut entries = disk.list(dir)?;
     entries.extend(overlay::real_entries(disk, dir)?);
-    entries.sort_by(|a, b| a.name.cmp(&b.name));
+    sort_by(&mut entries, |a, b| a.name.cmp(&b.name));
     let dots = [".", ".."].into_iter().filter_map(|name| {
         let at = disk::At { dir: Some(dir), path: Path::new(name) };
         let inode = disk.stat(disk::Target::Path(at)).ok()?.inode;

@@ -2,6 +2,7 @@
 
 use super::Scene;
 use crate::world::machine::{Content, Passage};
+use aftermath_core::sorting::sort_by_key;
 use aftermath_core::units::round_up;
 use aftermath_record::timeline::{Fate, Messages};
 use aftermath_systems::protocol::{Nanos, NodeId, SemanticId};
@@ -62,7 +63,7 @@ fn fates<'a>(scene: &'a Scene, lanes: &[NodeId]) -> Vec<(usize, SentItem<'a>)> {
             None => passages.extend(scene.arrived(*node).iter().map(|passage| (lane, passage))),
         }
     }
-    passages.sort_by_key(|(lane, passage)| (passage.at, *lane));
+    sort_by_key(&mut passages, |(lane, passage)| (passage.at, *lane));
     let receivers = Receivers::of(scene, lanes, &passages);
     passages.retain(|(lane, passage)| !receivers.is_spare_copy(lanes[*lane], passage));
     let mut seen = BTreeSet::new();

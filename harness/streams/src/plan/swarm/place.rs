@@ -3,6 +3,7 @@
 
 use crate::plan::RunPlan;
 use aftermath_core::seed::Draw;
+use aftermath_core::sorting::sort;
 use aftermath_scenario::config::{FaultPlace, LinkEnd, Target};
 use aftermath_systems::claim::FaultKind;
 use aftermath_systems::plan::{OperatorPlan, OperatorRole};
@@ -108,7 +109,7 @@ impl<'p> Places<'p> {
             contacts.retain(is_inner);
         }
         let mut instances: Vec<InstanceId> = contacts.iter().map(|node| instance(*node)).collect();
-        instances.sort_unstable();
+        sort(&mut instances);
         instances.dedup();
         let other = *instances.get(draw.below(instances.len() as u64) as usize)?;
         contacts.retain(|node| instance(*node) == other);

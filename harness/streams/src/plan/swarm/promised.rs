@@ -17,6 +17,7 @@ use crate::plan::reach::{
 };
 use crate::plan::{PlannedFault, PlannedPlace, RunPlan, at_instant, transfer};
 use aftermath_core::faults::{Effect, LinkEffect};
+use aftermath_core::sorting::sort;
 use aftermath_scenario::config::{FaultAt, FaultConfig};
 use aftermath_systems::claim::{Answer, FaultKind, Situation, UnderRepair};
 use aftermath_systems::protocol::{InstanceId, Nanos, NodeId, OperatorId};
@@ -208,7 +209,7 @@ impl<'p> Promised<'p> {
                     pair.or(follows).or(coordinates(*b, *a).then(|| instance(*a)))
                 };
                 let mut all: Vec<_> = pairs.iter().filter_map(watched).collect();
-                all.sort_unstable();
+                sort(&mut all);
                 all.dedup();
                 all
             }

@@ -5,6 +5,18 @@
 
 use std::cmp::Ordering;
 
+/// As `slice::sort`.
+pub fn sort<T: Ord>(items: &mut [T]) {
+    sort_by(items, T::cmp);
+}
+
+/// As `slice::sort_by`.
+pub fn sort_by<T>(items: &mut [T], compare: impl Fn(&T, &T) -> Ordering) {
+    for (a, b) in swaps(items.len(), &|a, b| compare(&items[a], &items[b])) {
+        items.swap(a, b);
+    }
+}
+
 /// As `slice::sort_by_key`, with one call of `key` for each item.
 pub fn sort_by_key<T, K: Ord>(items: &mut [T], key: impl FnMut(&T) -> K) {
     let keys: Vec<K> = items.iter().map(key).collect();
@@ -41,8 +53,12 @@ mod tests {
                 let mut ours: Vec<_> = (0..length).map(item).collect();
                 let mut expected = ours.clone();
                 super::sort_by_key(&mut ours, |(key, _)| *key);
+                let mut compared = expected.clone();
+                super::sort_by(&mut compared, |(a, _), (b, _)| a.cmp(b));
+                let mut whole = expected.clone();
+                super::sort(&mut whole);
                 expected.sort_by_key(|(key, _)| *key);
-                assert_eq!(ours, expected);
+                assert_eq!([&ours, &compared, &whole], [&expected; 3]);
             }
         }
     }
