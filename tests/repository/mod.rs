@@ -1,4 +1,5 @@
 //! Rules for the source text and the dependencies.
 
 mod dependencies;
+mod profiles;
 mod tidy;
