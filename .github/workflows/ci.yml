@@ -105,7 +105,7 @@ jobs:
       - uses: actions/checkout@v4
       - run: rustup toolchain install "$env:RUST" --profile minimal --no-self-update
       - run: cargo "+$env:RUST" build --release --locked
-      - run: cargo "+$env:RUST" test --release --locked -p aftermath-systems -p aftermath-record -p aftermath-reports
+      - run: cargo "+$env:RUST" test --release --locked -p aftermath-systems -p aftermath-record -p aftermath-terminal -p aftermath-reports
       # The same results as on Linux.
       - run: >
           target/release/aftermath check scenarios/golden.toml

@@ -45,7 +45,7 @@ pub struct Heading<'a> {
 /// The whole file.
 ///
 /// # Panics
-/// When the faults are drawn by a swarm: the runner's `plan::settled` writes them out first.
+/// When the faults are drawn by a swarm: the judge's `plan::settled` writes them out first.
 pub fn scenario(heading: &Heading, config: &RunConfig) -> String {
     assert!(config.swarm.is_none(), "a drawn schedule is written out before");
     let strategies = format!("strategies = [\"{}\"]\n", config.strategy.name);

@@ -96,7 +96,7 @@ impl Instants {
             FaultAt::Strata { strata, start, span } => {
                 self.stratum_at(strata, start.ns(), span.ns())
             }
-            // `dataflow::stepping` places the steps. A sweep has none, and takes the first instant.
+            // The runner places the steps. A sweep has none, and takes the first instant.
             FaultAt::Stepped { stepped_from, .. } => stepped_from.ns(),
             FaultAt::After { after } => self.previous.saturating_add(after.ns()),
             FaultAt::Point { .. }

@@ -148,7 +148,7 @@ impl RunPlan {
     /// Plans one run. If the case spreads a fault over strata, `stratum` is the run's number.
     ///
     /// # Panics
-    /// When the case has an aimed swarm, which needs runs: `dataflow::aim::plan` plans any case.
+    /// When the case has an aimed swarm, which needs runs: `aim::plan` plans any case.
     pub fn build(config: &RunConfig, seed: Seed, stratum: u32) -> RunPlan {
         RunPlan::with_workload(config, seed, stratum, None, workload::build(config, seed))
     }

@@ -23,7 +23,7 @@ use promised::Promised;
 /// # Panics
 /// When the swarm is aimed.
 pub fn draw(swarm: &Swarm, plan: &RunPlan, seed: Seed) -> Drawn {
-    assert!(!swarm.aimed, "an aimed schedule needs runs: plan it with `dataflow::aim::plan`");
+    assert!(!swarm.aimed, "an aimed schedule needs runs: plan it with `aim::plan`");
     let places = Places::new(plan, swarm.sources);
     let promised = Promised::new(plan, swarm.overlap);
     let mut space = Dataflow { swarm, plan, places, promised };
