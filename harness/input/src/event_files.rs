@@ -37,7 +37,7 @@ pub struct EventFiles(Mutex<BTreeMap<ReadAs, Result<Arc<Events>, Failure>>>);
 
 impl EventFiles {
     /// Takes all events that were read into a hash, but not where they were read from.
-    pub fn hash(&self, hasher: &mut TraceHash) {
+    pub fn hash_into(&self, hasher: &mut TraceHash) {
         let files = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         for ((_, take, columns), events) in files.iter() {
             let read = events.as_ref().map(|events| (&events.list, &events.keys));

@@ -80,7 +80,7 @@ impl Recordings {
             (take, pipeline).hash(hasher);
             recording::hash(recording.as_deref().ok(), hasher);
         }
-        self.events.hash(hasher);
+        self.events.hash_into(hasher);
         for text in self.texts().values() {
             text.hash(hasher);
         }
