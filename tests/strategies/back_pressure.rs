@@ -2,7 +2,7 @@
 //!
 //! `AFTERMATH_SEEDS=500` tries more seeds of the swarm.
 
-use crate::support::effort::seeds;
+use crate::support::effort::seed_range;
 use crate::support::{SMALL, campaign, case, judge, parse, run_one, text_of};
 use aftermath_record::record::{BackPressure, Record, Status};
 use aftermath_runner::dataflow::sweep::{Lengths, Sweep};
@@ -190,7 +190,7 @@ fn a_source_that_catches_up_at_one_instant_is_in_no_livelock() {
 fn no_drawn_schedule_breaks_or_deadlocks_a_strategy_in_either_world() {
     let draw = "\n[draw]\n\"network.credits\" = [2, 4, 8, 30]\n";
     let mut swarm = scenario(&text_of("scenarios/swarm.toml").replace("\n[draw]\n", draw));
-    swarm.seeds = 0..seeds(2);
+    swarm.seeds = seed_range(2);
     swarm.worlds = Worlds::Both;
     let records = campaign(&swarm).records;
     for record in &records {

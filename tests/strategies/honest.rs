@@ -2,7 +2,7 @@
 //! has the same result as the first.
 
 use crate::support::assert_passed;
-use crate::support::effort::seeds;
+use crate::support::effort::seed_range;
 use crate::support::{campaign, every_strategy, parse, text_of};
 use aftermath_record::record::{Guarantee, Record, Status, ValueClass};
 use aftermath_runner::explore::campaign::Outcome;
@@ -29,7 +29,7 @@ fn class(observed: &Guarantee) -> (bool, bool, ValueClass, bool, bool) {
 #[ignore = "gate"]
 fn every_strategy_is_clean_and_a_second_failure_ends_as_the_first() {
     let mut scenario = parse(&(every_strategy() + &text_of(PATH)), PATH);
-    scenario.seeds = 0..seeds(15);
+    scenario.seeds = seed_range(15);
     let both = campaign(&scenario);
     assert_passed(&both.cases);
     for record in &both.records {

@@ -1,6 +1,6 @@
 //! Sharing a reference run, or the time before the first fault, changes no record.
 
-use crate::support::effort::seeds;
+use crate::support::effort::seed_range;
 use crate::support::{SMALL, load, parse};
 use aftermath_core::seed::Seed;
 use aftermath_record::record::Record;
@@ -31,7 +31,7 @@ fn unshared(scenario: &Scenario, case: &Case, id: RunId) -> Record {
 #[test]
 fn random_jobs_have_the_same_records_with_and_without_sharing() {
     let scenario = load("scenarios/explore.toml");
-    for seed in 0..seeds(14) {
+    for seed in seed_range(14) {
         let case = &scenario.cases[seed as usize % scenario.cases.len()];
         let mut case = drawn_case(case, seed).into_owned();
         case.config.swarm.as_mut().expect("it draws faults").aimed = false;

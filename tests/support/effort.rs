@@ -1,8 +1,12 @@
 //! How much work a test does in each layer of checks.
 //!
 //! `cargo test` runs every test that is not ignored. The gate runs the ignored ones, in an optimised
-//! build. `.ci/wide` runs some of those again with more seeds, which it gives in `AFTERMATH_SEEDS`.
-//! Only it runs the ignored tests of a module named `wide`.
+//! build. `.ci/wide` runs some of those again with more seeds, which it gives in `AFTERMATH_SEEDS`,
+//! and with other seeds each time, from `AFTERMATH_FIRST_SEED` on. Only it runs the ignored tests of a
+//! module named `wide`.
+
+use proptest::test_runner::{RngAlgorithm, TestRng};
+use std::ops::Range;
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Effort {
@@ -27,6 +31,23 @@ impl Effort {
 /// The number of seeds of a test: `AFTERMATH_SEEDS` if it is set.
 pub fn seeds(default: u64) -> u64 {
     number("AFTERMATH_SEEDS").unwrap_or(default)
+}
+
+pub fn first_seed() -> u64 {
+    number("AFTERMATH_FIRST_SEED").unwrap_or(0)
+}
+
+/// The seeds of a test that must pass with any seeds.
+pub fn seed_range(default_count: u64) -> Range<u64> {
+    first_seed()..first_seed() + seeds(default_count)
+}
+
+/// The randomness of a property test, which depends only on the first seed.
+pub fn property_rng() -> TestRng {
+    if first_seed() == 0 {
+        return TestRng::deterministic_rng(RngAlgorithm::ChaCha);
+    }
+    TestRng::from_seed(RngAlgorithm::ChaCha, &first_seed().to_le_bytes().repeat(4))
 }
 
 /// The number in an environment variable.

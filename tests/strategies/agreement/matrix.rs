@@ -1,8 +1,8 @@
 //! Every strategy with every fault, for several seeds.
 
 use super::agreed;
-use crate::support::effort::seeds;
 use crate::support::effort::{Effort, quick_and_gate};
+use crate::support::effort::{first_seed, seeds};
 use crate::support::{SMALL, every_strategy, load, parse, plan};
 use aftermath_core::Registry;
 use aftermath_core::seed::Seed;
@@ -145,7 +145,7 @@ const NETWORKS: [(&str, &str); 4] = [
 
 /// Runs all seeds of a case in both worlds, with and without its faults.
 fn check(case: &Case, seeds: u64) {
-    for seed in 0..seeds {
+    for seed in first_seed()..first_seed() + seeds {
         let context = || format!("{}, {}, seed {seed}", case.name, case.config.label());
         let reference = Rc::new(RunPlan::reference(&case.config, Seed(seed)));
         for plan in [reference, plan(&case.config, seed, 0)] {

@@ -2,13 +2,13 @@
 //! ticks, service times, deduplication, and faults of every kind at any time or point.
 
 use super::agreed;
-use crate::support::effort::number;
 use crate::support::effort::{Effort, quick_and_gate};
+use crate::support::effort::{number, property_rng};
 use crate::support::{LINK_FAULTS, NODE_FAULTS, parse, plan};
 use aftermath_core::Registry;
 use aftermath_systems::points::By;
 use proptest::prelude::*;
-use proptest::test_runner::{Config, RngAlgorithm, TestCaseError, TestRng, TestRunner};
+use proptest::test_runner::{Config, TestCaseError, TestRunner};
 use std::cell::Cell;
 
 /// Number of random plans; PROPTEST_CASES overrides it.
@@ -203,8 +203,7 @@ fn plans() -> impl Strategy<Value = Plan> {
 fn the_worlds_agree_on_random_plans(effort: Effort) {
     let cases = number("PROPTEST_CASES").map_or(effort.pick(CASES, 500), |cases| cases as u32);
     let config = Config { cases, failure_persistence: None, ..Config::default() };
-    let random = TestRng::deterministic_rng(RngAlgorithm::ChaCha);
-    let mut runner = TestRunner::new_with_rng(config, random);
+    let mut runner = TestRunner::new_with_rng(config, property_rng());
     let runs = Cell::new(0);
     let struck = Cell::new(0);
     let lost = Cell::new(0);

@@ -4,7 +4,7 @@
 //! `AFTERMATH_SEEDS` is the number of graphs, and `AFTERMATH_FIRST_SEED` the first of them.
 
 use super::{PATH, SETTINGS};
-use crate::support::effort::{number, seeds};
+use crate::support::effort::seed_range;
 use crate::support::{judge_logs, parse, plan, reference_of};
 use aftermath_core::Registry;
 use aftermath_core::seed::{Draw, Seed};
@@ -120,13 +120,12 @@ fn random_scenario(seed: u64) -> String {
 #[test]
 #[ignore = "gate"]
 fn no_strategy_is_broken_on_random_dataflows_and_the_worlds_agree() {
-    let first = number("AFTERMATH_FIRST_SEED").unwrap_or(0);
     let mut statuses: BTreeMap<Status, u64> = BTreeMap::new();
     let mut failures = String::new();
     let mut compared = 0;
     // These were false alarms: an index that changed the jitter of another branch, a union that
     // starts after the end, and a filter behind wrong values.
-    for seed in (first..first + seeds(12)).chain([93, 237, 255, 377]) {
+    for seed in seed_range(12).chain([93, 237, 255, 377]) {
         let text = random_scenario(seed);
         let scenario = parse(&text, PATH);
         let mut found = String::new();

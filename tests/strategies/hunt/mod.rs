@@ -9,7 +9,7 @@
 
 mod uniform;
 
-use crate::support::effort::number;
+use crate::support::effort::{first_seed, number};
 use crate::support::{campaign, load, parse, text_of};
 use aftermath_core::seed::Seed;
 use aftermath_record::record::{Record, Status};
@@ -119,10 +119,6 @@ fn strategies(bug: &str) -> BTreeSet<&'static str> {
     let configs = scenario.cases.iter().map(|case| &case.config);
     let used = configs.flat_map(|it| it.protect.iter().map(|name| it.strategy_of(name).0.name));
     used.collect()
-}
-
-fn first_seed() -> u64 {
-    number("AFTERMATH_FIRST_SEED").unwrap_or(0)
 }
 
 fn judged(scenario: &Scenario, case: &Case, id: RunId) -> Record {

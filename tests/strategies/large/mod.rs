@@ -8,7 +8,7 @@ mod sources;
 mod state;
 mod transactions;
 
-use crate::support::effort::seeds;
+use crate::support::effort::{seed_range, seeds};
 use crate::support::{assert_passed, campaign, judge, load, parse};
 use aftermath_record::quantity::Quantity;
 use aftermath_record::record::{Record, Status};
@@ -51,7 +51,7 @@ fn jobs_from_public_questions_are_down_as_long_as_worked_out_by_hand() {
 #[test]
 fn random_faults_break_no_claim() {
     let mut scenario = load("tests/strategies/large/swarm.toml");
-    scenario.seeds = 0..seeds(2);
+    scenario.seeds = seed_range(2);
     let outcome = campaign(&scenario);
     let records = outcome.records;
     let broken = records.iter().filter(|record| record.status == Status::Broken);
@@ -64,7 +64,7 @@ fn random_faults_break_no_claim() {
     }
     let undecided = Vec::from_iter(records.iter().filter(|record| record.casts_doubt()));
     let replays = Vec::from_iter(undecided.iter().map(|record| &record.replay));
-    assert!(undecided.len() as u64 <= scenario.seeds.end / 100 + 1, "{replays:#?}");
+    assert!(undecided.len() as u64 <= seeds(2) / 100 + 1, "{replays:#?}");
     undecided.into_iter().for_each(assert_backlog_is_to_blame);
 }
 

@@ -6,6 +6,7 @@
 
 mod plans;
 
+use crate::support::effort::property_rng;
 use crate::support::{judge_logs, parse, reference_of, run_one};
 use aftermath_record::record::{Record, Status};
 use aftermath_runner::dataflow::world::Ended;
@@ -14,7 +15,7 @@ use aftermath_scenario::config::{Case, Scenario};
 use aftermath_systems::protocol::SemanticId;
 use plans::{PATH, Plan, plan};
 use proptest::prelude::*;
-use proptest::test_runner::{Config, RngAlgorithm, TestCaseError, TestRng, TestRunner};
+use proptest::test_runner::{Config, TestCaseError, TestRunner};
 use std::collections::BTreeMap;
 
 /// Number of runs for each property; PROPTEST_CASES overrides it.
@@ -43,8 +44,7 @@ fn check(property: impl Fn(&Plan, &Judged) -> Result<(), TestCaseError>) {
     let cases =
         if std::env::var_os("PROPTEST_CASES").is_some() { Config::default().cases } else { CASES };
     let config = Config { cases, failure_persistence: None, ..Config::default() };
-    let random = TestRng::deterministic_rng(RngAlgorithm::ChaCha);
-    let mut runner = TestRunner::new_with_rng(config, random);
+    let mut runner = TestRunner::new_with_rng(config, property_rng());
     let result = runner.run(&plan(), |plan| {
         property(&plan, &Judged::new(&plan)).map_err(|error| {
             let text = plan.text();

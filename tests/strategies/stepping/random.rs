@@ -2,7 +2,7 @@
 //! of jobs.
 
 use super::run;
-use crate::support::effort::{Effort, quick_and_gate};
+use crate::support::effort::{Effort, quick_and_gate, seed_range};
 use crate::support::{judge, parse};
 use aftermath_core::seed::Seed;
 use aftermath_record::measure::Extent;
@@ -126,7 +126,7 @@ fn disagreements(seed: u64) -> Vec<String> {
 }
 
 fn a_dense_scan_finds_nothing_worse_and_the_same_mean(effort: Effort) {
-    let found: Vec<String> = (0..effort.seeds(1, 5)).flat_map(disagreements).collect();
+    let found: Vec<String> = seed_range(effort.pick(1, 5)).flat_map(disagreements).collect();
     assert!(found.is_empty(), "{found:#?}");
 }
 quick_and_gate!(a_dense_scan_finds_nothing_worse_and_the_same_mean);

@@ -152,14 +152,14 @@ fn agree(seeds: std::ops::Range<u64>) {
 
 #[test]
 fn verdicts_equal_those_of_a_search_over_all_orders() {
-    agree(0..seeds());
+    agree(seeds());
 }
 
 /// With so few steps, the search at one level often gives up, and stronger levels are tried.
 #[test]
 fn a_small_budget_never_makes_a_verdict_wrong_or_a_weaker_level_harder() {
     for model in [Model::ListAppend, Model::RwRegister] {
-        for seed in 0..seeds() {
+        for seed in seeds() {
             let history = &history(model, seed);
             let budget = Budget { steps: 2 * (seed % 20), ..Budget::default() };
             let mut valid = Vec::new();
@@ -188,7 +188,8 @@ fn a_small_budget_never_makes_a_verdict_wrong_or_a_weaker_level_harder() {
     }
 }
 
-fn seeds() -> u64 {
-    let seeds = std::env::var("AFTERMATH_SEEDS").ok().and_then(|seeds| seeds.parse().ok());
-    seeds.unwrap_or(1_000)
+fn seeds() -> std::ops::Range<u64> {
+    let number = |variable| std::env::var(variable).ok().map(|text| text.parse::<u64>().unwrap());
+    let first = number("AFTERMATH_FIRST_SEED").unwrap_or(0);
+    first..first + number("AFTERMATH_SEEDS").unwrap_or(1_000)
 }

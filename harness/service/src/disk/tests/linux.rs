@@ -358,5 +358,5 @@ fn random_calls_behave_as_on_linux() {
         pair.compare(".");
     }
     println!("{succeeded} calls succeeded; error numbers: {errors:?}");
-    assert!(succeeded > 10 * seeds(500).end, "the calls are too often invalid");
+    assert!(succeeded > 10 * seeds(500).count(), "the calls are too often invalid");
 }

@@ -9,10 +9,11 @@ mod options;
 use super::{Disk, Handle, Open, Target};
 use std::io::Result;
 
-/// So many seeds, or as many as `PROPTEST_CASES` says.
+/// So many seeds, or as many as `AFTERMATH_SEEDS` says, from `AFTERMATH_FIRST_SEED` on.
 fn seeds(default: u64) -> std::ops::Range<u64> {
-    let cases = std::env::var("PROPTEST_CASES");
-    0..cases.map_or(default, |cases| cases.parse().expect("PROPTEST_CASES is a number"))
+    let number = |variable| std::env::var(variable).ok().map(|text| text.parse::<u64>().unwrap());
+    let first = number("AFTERMATH_FIRST_SEED").unwrap_or(0);
+    first..first + number("AFTERMATH_SEEDS").unwrap_or(default)
 }
 
 /// Opens a file for reading and writing, and creates it if needed.
