@@ -15,9 +15,10 @@ The margins are chosen for a shared machine:
     100%    a wall-clock time, and a ratio of times that are near the resolution of the clock
     1       a count of found bugs
 
-A figure gets its stored value from the first run that passes, and keeps it until `--accept`. If
-slightly worse runs replaced it, a slow drift would pass. If better runs replaced it, it would end
-up as the luckiest run of all, and ordinary runs would fail.
+A figure without a stored value is compared with its aim instead. It gets its stored value from the
+first run that passes, and keeps it until `--accept`. If slightly worse runs replaced it, a slow
+drift would pass. If better runs replaced it, it would end up as the luckiest run of all, and
+ordinary runs would fail.
 """
 
 import argparse
@@ -164,8 +165,9 @@ def compare(step: str, log: str, table: Path, commit: str, accept: bool) -> tupl
 
     problems = [f'"{row.figure}" was not measured' for row in own if row.figure not in changes]
     problems += [f'"{name}" is clearly worse' for name in changes if changes[name] == Change.WORSE]
-    if not commit and not stored:
-        problems.append("no figure of this step has a stored value")
+    for figure in figures:
+        if figure.name not in stored and figure.change_from(figure.aim) == Change.WORSE:
+            problems.append(f'"{figure.name}" has no stored value, and is far from its aim')
     if problems and not accept:
         for problem in problems:
             say(f"error: {problem}")

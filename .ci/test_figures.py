@@ -87,9 +87,13 @@ class Comparisons(unittest.TestCase):
         self.assertFalse(self.passes("speed", time(8, "renamed")))
         self.assert_rows(*ROWS)
 
-    def test_without_a_commit_nothing_is_stored_and_something_must_be_compared(self) -> None:
+    def test_a_figure_without_a_stored_value_is_held_to_its_aim(self) -> None:
+        self.assertFalse(self.passes("unknown", time(6.3)))
+        self.assertTrue(self.passes("unknown", time(6.2), commit=""))
+        self.assert_rows(*ROWS)
+
+    def test_without_a_commit_nothing_is_stored(self) -> None:
         self.assertTrue(self.passes("speed", time(8) + time(1, "other"), commit=""))
-        self.assertFalse(self.passes("unknown", time(8), commit=""))
         with self.assertRaises(ValueError):
             self.passes("speed", time(8), commit="", accept=True)
         self.assert_rows(*ROWS)
