@@ -23,6 +23,8 @@ RESULTS = ["red", "unrun", "green"]
 # The time that is assumed for a step that has no stored time of the wanted size.
 UNKNOWN_SECONDS = {"short": 300, "full": 1800}
 OLDEST_SHOWN = 3
+# Only the full size of these steps tests and installs the build that users get.
+FULL_FOR_RELEASE = ["install-git", "install-package", "release-tests"]
 
 
 @dataclass
@@ -135,10 +137,29 @@ def next_seed(options: argparse.Namespace) -> None:
     print(row.next_seed if row else 0)
 
 
+def is_older(commit: str, other: str, checkout: Path) -> bool:
+    command = ["git", "merge-base", "--is-ancestor", commit, other]
+    done = subprocess.run(command, cwd=checkout, capture_output=True, check=False)
+    return commit != other and done.returncode == 0
+
+
+def reason_to_keep(row: Row, options: argparse.Namespace) -> str | None:
+    """Says why the new result must not replace this row."""
+    if is_older(options.commit, row.commit, options.file.parent):
+        return f"its row is from the later commit {row.commit}"
+    if (row.result, row.size) == ("red", "full") and options.size == "short":
+        return "it stays red until it passes with --full"
+    return None
+
+
 def store(options: argparse.Namespace) -> None:
     key = options.script, options.step
     with editing(options.file) as table:
-        seed = table[key].next_seed if key in table else 0
+        earlier = table.get(key, Row(*key))
+        if reason := reason_to_keep(earlier, options):
+            print(f"note: {options.step} is not stored, because {reason}")
+            return
+        seed = earlier.next_seed
         # After a red run the seeds stay, so that the next run cannot pass by leaving them out.
         if options.result == "green":
             seed = max(seed, options.last_seed_end)
@@ -190,11 +211,18 @@ def sync(options: argparse.Namespace) -> None:
 
 
 def release(options: argparse.Namespace) -> None:
-    rows = [row for row in read(options.file).values() if row.script == "wide"]
-    missing = [row.step for row in rows if (row.result, row.version) != ("green", version())]
-    if missing:
-        problem = f"error: these steps are not green in version {version()}: {' '.join(missing)}"
-        sys.exit(textwrap.fill(problem, width=80, break_on_hyphens=False) + "\nRun .ci/wide.")
+    table = read(options.file)
+    commands = []
+    for key in sorted(registered_steps()):
+        row = table.get(key, Row(*key))
+        needs_full = row.script == "wide" and row.step in FULL_FOR_RELEASE
+        is_current = (row.result, row.version) == ("green", version())
+        if needs_full and not (is_current and row.size == "full"):
+            commands.append(f"{row.name} --full")
+        elif row.result == "red" or (row.script == "wide" and not is_current):
+            commands.append(row.name)
+    if commands:
+        sys.exit("\n  ".join([f"error: version {version()} needs green results of:", *commands]))
 
 
 def main() -> None:
@@ -206,7 +234,7 @@ def main() -> None:
         (show, "print the red steps, the oldest ones, and those that have never run"),
         (check, "the same, and fail unless the rows and the steps match"),
         (sync, "add a row for each new step, and delete the rows of removed ones"),
-        (release, "fail unless every wide step is green in this version"),
+        (release, "fail unless every wide step is green in this version, and no step is red"),
         (queue, "print the steps that are due, the most urgent first"),
         (next_seed, "print the seed at which a short run starts"),
         (store, "replace the row of a step"),

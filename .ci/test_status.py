@@ -23,7 +23,10 @@ step_seeded() { echo "seeds $(seeds 10 100)"; grep --quiet right answer; }
 step early "fails before its last command"
 step_early() { [ -f fixed ]; true; }
 step partly "leaves a part out"
-step_partly() { remark "One part was left out."; }
+step_partly() {
+    remark "One part was left out."
+    echo "variables: [${CARGO_TARGET_DIR:-}${AFTERMATH:-}${AFTERMATH_BLESS:-}]"
+}
 """
 
 
@@ -102,7 +105,37 @@ class Repository(unittest.TestCase):
             self.assertIn("seeds 10..20", self.command(".ci/wide", "seeded", code=1))
         printed = self.command(".ci/wide", "--full", "--commit", "HEAD~", "seeded")
         self.assertIn("seeds 0..100", printed)
-        self.assertEqual(self.row("seeded").next_seed, 100)
+        # The earlier commit passes, which says nothing about the later one.
+        self.assertEqual((self.row("seeded").result, self.row("seeded").next_seed), ("red", 10))
+
+    def test_only_a_full_run_clears_the_failure_of_a_full_run(self):
+        printed = self.command(".ci/wide", "--full", "early", code=1)
+        self.assertIn("to repeat: .ci/wide --full early", printed)
+        self.write("fixed", "")
+        self.commit()
+        self.assertIn("stays red", self.command(".ci/wide", "early"))
+        self.assertEqual(self.row("early").result, "red")
+        self.command(".ci/wide", "--full", "early")
+        self.assertEqual(self.row("early").result, "green")
+
+    def test_the_callers_variables_do_not_reach_a_stored_step(self):
+        variables = ["CARGO_TARGET_DIR=other", "AFTERMATH=other", "AFTERMATH_BLESS=1"]
+        self.assertIn("variables: []", self.command("env", *variables, ".ci/wide", "partly"))
+
+    def test_two_runs_divide_the_steps_and_each_reports_a_failure(self):
+        # The first run has `early`, and goes on only when the second has run a later step.
+        wait = "until [ -f ../results/partly.log ]; do sleep 0.1; done"
+        steps = STEPS.replace("[ -f fixed ]", f"echo waiting; {wait}; false")
+        self.write(".ci/wide", SCRIPT.format(steps=steps))
+        self.commit()
+        command = [".ci/wide", "early"]
+        pipes = {"stdout": subprocess.PIPE, "stderr": subprocess.STDOUT}
+        with subprocess.Popen(command, cwd=self.root, text=True, **pipes) as first:
+            self.assertIn("waiting\n", first.stdout)
+            self.assertIn("another run", self.command(".ci/wide", "--commit", "HEAD~", code=2))
+            self.assertEqual(self.steps_run(code=1), ["seeded", "partly"])
+            first.communicate()
+        self.assertEqual(first.returncode, 1)
 
     def test_due_takes_the_red_steps_and_then_the_stalest_that_fit(self):
         rows = [
@@ -118,11 +151,12 @@ class Repository(unittest.TestCase):
     def test_the_gate_needs_a_row_for_each_step_and_a_release_green_ones(self):
         program = ["python3", "-B", ".ci/status.py"]
         self.assertIn("early has no row", self.command(*program, "check", code=1))
+        self.command(*program, "release", code=1)
         self.command(*program, "sync")
         self.assertIn("3 have never run", self.command(*program, "check"))
         self.steps_run(code=1)
         self.assertIn("red:    .ci/wide early", self.command(*program, "check"))
-        self.assertIn(": early\n", self.command(*program, "release", code=1))
+        self.assertIn(":\n  .ci/wide early\n", self.command(*program, "release", code=1))
         self.write("fixed", "")
         self.commit()
         self.steps_run("early", code=0)

@@ -5,12 +5,12 @@
 //!
 //! ```text
 //! NAME::written          cargo test
-//! NAME::gate::explored   the gate with 100 runs, and `.ci/wide explore` with 1,000
+//! NAME::gate::explored   the gate with 100 runs, and `.ci/wide explore` with up to 1,000
 //! NAME::wide::explored   only `.ci/wide explore`
 //! ```
 
 use super::{assert_verdict, inject, with_inputs};
-use crate::support::effort::number;
+use crate::support::effort::{number, seed_range};
 use aftermath::builder::Fault;
 use aftermath::{
     Exploration, Guarantee, Record, Scenario, ServiceEntry, ServiceScenario, Status, System,
@@ -183,6 +183,10 @@ fn orders(exploration: Exploration) -> [(&'static str, Exploration); 2] {
 fn explore_corrected(pair: &ServiceScenario, kinds: impl Fn(Exploration) -> Exploration) {
     let runs = number("AFTERMATH_EXPLORE_RUNS").unwrap_or(CORRECTED_BUDGET) as usize;
     for (_, exploration) in orders(kinds(Exploration::runs(runs)).shrink_runs(40)) {
-        pair.clone().variants(&["corrected"]).seeds(0..10).explore(exploration).assert_held();
+        pair.clone()
+            .variants(&["corrected"])
+            .seeds(seed_range(10))
+            .explore(exploration)
+            .assert_held();
     }
 }
