@@ -243,11 +243,11 @@ mod tests {
 
     #[test]
     fn only_another_build_that_the_user_has_named_can_show_a_fix() {
-        for uses in [&[][..], &["Cargo.toml=Cargo.toml"], &["src=src"]] {
+        for uses in [&[][..], &["Cargo.toml=Cargo.toml"], &["cli/src=cli/src"]] {
             let accidental = differences(uses);
             assert_eq!(accidental.changed.len(), 1, "{uses:?}");
             assert!(!accidental.has_chosen_build, "{uses:?}");
         }
-        assert!(differences(&["Cargo.toml=src/lib.rs"]).has_chosen_build);
+        assert!(differences(&["Cargo.toml=cli/src/lib.rs"]).has_chosen_build);
     }
 }
