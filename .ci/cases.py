@@ -5,10 +5,9 @@
 """
 
 import argparse
+import tomllib
 from pathlib import Path
 from typing import Any
-
-import tomllib
 
 # The keys below `expect` that one run cannot decide, as in `max.lost.min = 1`.
 STATISTICS = {"broken_runs", "max", "mean", "min"}

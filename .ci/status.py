@@ -13,7 +13,7 @@ import textwrap
 from collections.abc import Iterator
 from contextlib import contextmanager
 from dataclasses import astuple, dataclass, fields
-from datetime import datetime, timezone
+from datetime import UTC, datetime
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[1]
@@ -170,7 +170,7 @@ def store(options: argparse.Namespace) -> None:
             size=options.size,
             commit=options.commit,
             version=version(),
-            ended=datetime.now(timezone.utc).strftime("%Y-%m-%dT%H:%MZ"),
+            ended=datetime.now(UTC).strftime("%Y-%m-%dT%H:%MZ"),
             seconds=options.seconds,
             cpu_seconds=options.cpu_seconds,
             next_seed=seed,
