@@ -8,24 +8,6 @@ use aftermath_runner::explore::campaign::Campaign;
 use aftermath_scenario::config::Worlds;
 use std::collections::{BTreeMap, BTreeSet};
 
-#[test]
-#[ignore = "gate"]
-fn no_text_of_a_picture_is_cut_off_or_covered_in_any_scenario() {
-    let mut seen = 0;
-    // `regressions` looks at the pictures of its scenarios.
-    for path in scenarios().iter().filter(|path| !path.starts_with("scenarios/regressions")) {
-        let scenario = load(path);
-        let first = scenario.seeds.start;
-        let campaign = Campaign {
-            seeds: Some(first..first + 1),
-            worlds: Some(Worlds::Events),
-            ..Campaign::of(std::slice::from_ref(&scenario))
-        };
-        seen += assert_pictures_are_whole(path, &campaign, &campaign.run(&|_| ()));
-    }
-    assert!(seen > 20, "{seen}");
-}
-
 /// What a terminal obeys, what XML forbids, and markup. Names in scenarios may have only the end.
 const HOSTILE: &str = "\u{1b}[2J\u{7}\u{9b}\u{ffff}<b>&]]>";
 
@@ -140,5 +122,27 @@ fn the_pictures_of_the_manual_are_those_that_the_program_draws() {
         // One seed is too few for the expectations that the models have about means.
         ran.exits(i32::from(name == "systems"));
         committed(&format!("reports/pictures/{name}.svg"), &text_of(&format!("{out}/{name}.svg")));
+    }
+}
+
+mod wide {
+    use super::*;
+
+    #[test]
+    #[ignore = "wide"]
+    fn no_text_of_a_picture_is_cut_off_or_covered_in_any_scenario() {
+        let mut seen = 0;
+        // `regressions` looks at the pictures of its scenarios.
+        for path in scenarios().iter().filter(|path| !path.starts_with("scenarios/regressions")) {
+            let scenario = load(path);
+            let first = scenario.seeds.start;
+            let campaign = Campaign {
+                seeds: Some(first..first + 1),
+                worlds: Some(Worlds::Events),
+                ..Campaign::of(std::slice::from_ref(&scenario))
+            };
+            seen += assert_pictures_are_whole(path, &campaign, &campaign.run(&|_| ()));
+        }
+        assert!(seen > 20, "{seen}");
     }
 }

@@ -91,13 +91,6 @@ fn random_settings_with_aimed_faults_break_no_claim() {
     passes("campaign scenarios/explore.toml --seeds 100..130", &["coverage.csv"]);
 }
 
-#[cfg(all(feature = "models", target_os = "linux"))]
-#[test]
-#[ignore = "gate"]
-fn the_models_meet_their_formulas() {
-    passes(&format!("run {} --seeds 0..5", all_in("scenarios/ha")), &["systems.svg"]);
-}
-
 #[test]
 #[ignore = "gate"]
 fn the_parts_of_a_campaign_have_a_joint_report() {
@@ -117,4 +110,15 @@ fn a_planted_bug_fails_the_command_which_prints_how_to_run_it_again() {
     let scratch = Scratch::new("gate-planted");
     let ran = run_into(&scratch.at("out"), "run scenarios/planted/static-role.toml").exits(1);
     assert!(ran.stdout.contains("aftermath replay "), "{}", ran.stdout);
+}
+
+#[cfg(all(feature = "models", target_os = "linux"))]
+mod wide {
+    use super::*;
+
+    #[test]
+    #[ignore = "wide"]
+    fn the_models_meet_their_formulas() {
+        passes(&format!("run {} --seeds 0..5", all_in("scenarios/ha")), &["systems.svg"]);
+    }
 }

@@ -181,24 +181,6 @@ fn every_fault_on(name: &str, seeds: u64) {
 
 #[test]
 #[ignore = "gate"]
-fn the_worlds_agree_on_links_of_a_tick() {
-    every_fault_on("links of a tick", seeds(10));
-}
-
-#[test]
-#[ignore = "gate"]
-fn the_worlds_agree_on_links_longer_than_an_outage() {
-    every_fault_on("links longer than an outage", seeds(10));
-}
-
-#[test]
-#[ignore = "gate"]
-fn the_worlds_agree_with_two_instances_and_jitter() {
-    every_fault_on("two instances, jitter", seeds(10));
-}
-
-#[test]
-#[ignore = "gate"]
 fn the_worlds_agree_with_a_tick_of_5_ms_and_slow_links() {
     every_fault_on("a tick of 5 ms, slow links", seeds(10));
 }
@@ -266,4 +248,26 @@ fn the_worlds_agree_on_golden_cases_at_five_phases() {
         rows += 1;
     }
     assert!(rows >= 5, "{rows} rows");
+}
+
+mod wide {
+    use super::*;
+
+    #[test]
+    #[ignore = "wide"]
+    fn the_worlds_agree_on_links_of_a_tick() {
+        every_fault_on("links of a tick", seeds(10));
+    }
+
+    #[test]
+    #[ignore = "wide"]
+    fn the_worlds_agree_on_links_longer_than_an_outage() {
+        every_fault_on("links longer than an outage", seeds(10));
+    }
+
+    #[test]
+    #[ignore = "wide"]
+    fn the_worlds_agree_with_two_instances_and_jitter() {
+        every_fault_on("two instances, jitter", seeds(10));
+    }
 }

@@ -200,6 +200,19 @@ mod wide {
 
     #[test]
     #[ignore = "wide"]
+    fn honest_code_passes_the_same_search() {
+        let seeds = first_seed()..first_seed() + HONEST_SEEDS;
+        let records = campaign(&Scenario { seeds, ..load(SEARCH) }).records;
+        for record in &records {
+            let reasons = record.reasons.join("; ");
+            assert_ne!(record.status, Status::Broken, "{}: {reasons}", record.replay);
+        }
+        let held = records.iter().filter(|record| record.status == Status::Held).count();
+        assert!(4 * held >= 3 * records.len(), "only {held} of {} runs held", records.len());
+    }
+
+    #[test]
+    #[ignore = "wide"]
     fn one_search_finds_every_bug_that_it_was_tuned_on() {
         let chosen = std::env::var("AFTERMATH_BUGS").ok();
         let all = || ALL.iter().map(|bug| bug.name).filter(|it| !HELD_OUT.contains(it)).collect();
@@ -212,19 +225,6 @@ mod wide {
     fn one_search_finds_nine_of_ten_bugs_that_it_was_not_tuned_on() {
         assert_search_finds(&HELD_OUT, 1);
     }
-}
-
-#[test]
-#[ignore = "gate"]
-fn honest_code_passes_the_same_search() {
-    let seeds = first_seed()..first_seed() + HONEST_SEEDS;
-    let records = campaign(&Scenario { seeds, ..load(SEARCH) }).records;
-    for record in &records {
-        let reasons = record.reasons.join("; ");
-        assert_ne!(record.status, Status::Broken, "{}: {reasons}", record.replay);
-    }
-    let held = records.iter().filter(|record| record.status == Status::Held).count();
-    assert!(4 * held >= 3 * records.len(), "only {held} of {} runs held", records.len());
 }
 
 #[test]
