@@ -12,9 +12,15 @@ kinds = ["process-crash", "power-loss", "pause", "partition", "slow-link", "mess
 all_at_once = true
 """
 
+SERIALIZABLE = '"vars.READS" = "serializable"'
+# A follower learns of a commit later than the leader's client. A serializable read that starts right
+# after a write can therefore be stale without any fault. Without overlap, no read starts so early.
+NEEDS_NO_FAULT = {"stale-reads"}
+
 # The recipe, its settings, and the anomaly to find.
 SEARCHES = {
-    "stale-reads": ("etcd", '"vars.READS" = "serializable"', "stale"),
+    "stale-reads": ("etcd", SERIALIZABLE, "stale"),
+    "stale-reads-without-overlap": ("etcd", f'{SERIALIZABLE}, "workload.overlap" = "0%"', "stale"),
     "no-fsync": ("etcd", '"vars.NO_FSYNC" = true', "lost"),
     "lost-writes": ("sentinel", "", "lost"),
     "safe": ("etcd", "", None),
@@ -43,7 +49,8 @@ def shrink(file, seed, anomaly):
     shrunk.unlink(missing_ok=True)
     aftermath(shrunk, "shrink", file, "--deterministic", "--seed", str(seed), codes=(0, 1))
     faults = len(re.findall(r"(?m)^\[\[fault]]", shrunk.read_text()))
-    assert 1 <= faults <= 3, shrunk
+    least = 0 if file.stem in NEEDS_NO_FAULT else 1
+    assert least <= faults <= 3, shrunk
     # Each command makes a broken run twice.
     runs = [records(OUT / "again", "run", shrunk, codes=(0, 1)).popitem()[1] for _ in range(5)]
     assert all(shows(run, anomaly) and run["history"]["repeated"] for run in runs), shrunk
