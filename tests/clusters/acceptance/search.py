@@ -12,15 +12,9 @@ kinds = ["process-crash", "power-loss", "pause", "partition", "slow-link", "mess
 all_at_once = true
 """
 
-SERIALIZABLE = '"vars.READS" = "serializable"'
-# A follower learns of a commit later than the leader's client. A serializable read that starts right
-# after a write can therefore be stale without any fault. Without overlap, no read starts so early.
-NEEDS_NO_FAULT = {"stale-reads"}
-
 # The recipe, its settings, and the anomaly to find.
 SEARCHES = {
-    "stale-reads": ("etcd", SERIALIZABLE, "stale"),
-    "stale-reads-without-overlap": ("etcd", f'{SERIALIZABLE}, "workload.overlap" = "0%"', "stale"),
+    "stale-reads": ("etcd", '"vars.READS" = "serializable"', "stale"),
     "no-fsync": ("etcd", '"vars.NO_FSYNC" = true', "lost"),
     "lost-writes": ("sentinel", "", "lost"),
     "safe": ("etcd", "", None),
@@ -36,33 +30,44 @@ def campaign(file, numbers, codes):
     return records(OUT / file.stem, "campaign", file, *options, codes=codes)
 
 
-def find(file, anomaly):
+def findings(file, anomaly):
     for start in range(0, 100, 4):
         for (_, seed), record in sorted(campaign(file, range(start, start + 4), (0, 1, 3)).items()):
             if shows(record, anomaly):
-                return seed
-    raise AssertionError(f"{file}: not found in 100 schedules")
+                yield seed
 
 
 def shrink(file, seed, anomaly):
+    """Returns the number of faults that are left."""
     shrunk = OUT / f"{file.stem}-shrunk.toml"
     shrunk.unlink(missing_ok=True)
     aftermath(shrunk, "shrink", file, "--deterministic", "--seed", str(seed), codes=(0, 1))
     faults = len(re.findall(r"(?m)^\[\[fault]]", shrunk.read_text()))
-    least = 0 if file.stem in NEEDS_NO_FAULT else 1
-    assert least <= faults <= 3, shrunk
+    assert faults <= 3, shrunk
     # Each command makes a broken run twice.
     runs = [records(OUT / "again", "run", shrunk, codes=(0, 1)).popitem()[1] for _ in range(5)]
     assert all(shows(run, anomaly) and run["history"]["repeated"] for run in runs), shrunk
     assert len({run["trace_hash"] for run in runs}) == 1, shrunk
     print(f"{file.stem}: found by seed {seed}; faults left: {faults}; 10 of 10 repeat", flush=True)
+    return faults
+
+
+def find_and_shrink(file, anomaly):
+    for seed in findings(file, anomaly):
+        if shrink(file, seed, anomaly) >= 1:
+            return
+        # The first read of a run can follow the write that shows the cluster to be ready within
+        # microseconds, and a follower of etcd does not have that write yet. Such a finding needs no
+        # fault, so the search goes on for one that does. A loss always needs a fault.
+        assert anomaly == "stale", f"{file}: seed {seed} has shrunk to no fault"
+    raise AssertionError(f"{file}: not found in 100 schedules")
 
 
 for name, (recipe, settings, wanted) in chosen(SEARCHES):
     tables = f'{SWARM}[[case]]\nname = "{name}"\nset = {{{settings}}}'
     scenario = variant(recipe, name, tables)
     if wanted:
-        shrink(scenario, find(scenario, wanted), wanted)
+        find_and_shrink(scenario, wanted)
     else:
         numbers = seeds(100)
         statuses = Counter(run["status"] for run in campaign(scenario, numbers, (0, 3)).values())
