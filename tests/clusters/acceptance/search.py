@@ -4,7 +4,7 @@ shrinks to at most three faults, and repeats ten times."""
 import re
 from collections import Counter
 
-from common import OUT, aftermath, chosen, records, seeds, seeds_option, variant
+from common import OUT, aftermath, chosen, records, seeds_option, variant
 
 SWARM = """
 [faults.swarm]
@@ -69,7 +69,8 @@ for name, (recipe, settings, wanted) in chosen(SEARCHES):
     if wanted:
         find_and_shrink(scenario, wanted)
     else:
-        numbers = seeds(100)
+        # About one run in six is inconclusive, so fewer runs could not show that 80 % hold.
+        numbers = range(100)
         statuses = Counter(run["status"] for run in campaign(scenario, numbers, (0, 3)).values())
         print(f"{name}: {dict(statuses)}")
         assert statuses["held"] >= 0.8 * len(numbers)
