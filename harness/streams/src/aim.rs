@@ -5,6 +5,9 @@
 //! the strategy still claims something, so no prediction of claims limits the schedules. A broken
 //! trial ends the schedule: a further fault could only excuse the violation.
 //!
+//! A seed that has found nothing may try one further, fixed schedule. That replaces its own only if
+//! it breaks the run, so the results of all other runs do not depend on it.
+//!
 //! No run learns from another seed. So a run is a function of scenario and seed, and can be
 //! replayed, sharded and shrunk like any other.
 
@@ -81,6 +84,15 @@ pub fn aim(config: &RunConfig, swarm: &Swarm, seed: Seed, reference: &RunLog) ->
             // If no fault is ever useful, the record of the last one says why.
             Finding::Useless if faults.is_empty() => kept = Kept::of(log, tried),
             Finding::Useless => {}
+        }
+    }
+    if let Some(mut faults) = aim.overtaken_replay() {
+        FaultConfig::number(&mut faults);
+        let log = run_with(faults);
+        trials += 1;
+        let findings = judge(&Comparison::new(&log, reference, &facts)).findings;
+        if findings.decide(None).status == Status::Broken {
+            return Aimed { log, probes: trials };
         }
     }
     let log = match kept {

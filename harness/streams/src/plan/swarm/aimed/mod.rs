@@ -6,6 +6,7 @@
 //! states that are rarely tested are those in which the system is still dealing with something.
 
 mod openings;
+mod overtaken_replay;
 
 use super::place::Places;
 use super::points::{MachinePoints, Pair, Pairs};

@@ -214,7 +214,10 @@ impl Aim<'_> {
     }
 
     /// The first leader of the sender of one of these channels, and any replica of its receiver.
-    fn ends(&mut self, suits: impl Fn(&ChannelPlan) -> bool) -> Option<(NodeId, NodeId)> {
+    pub(super) fn ends(
+        &mut self,
+        suits: impl Fn(&ChannelPlan) -> bool,
+    ) -> Option<(NodeId, NodeId)> {
         let systems = &self.plan.systems;
         let channel = self.pick(&Vec::from_iter(systems.channels.iter().filter(|it| suits(it))))?;
         let receiver = self.pick(&systems.instance(channel.to).replicas)?;
@@ -226,13 +229,13 @@ impl Aim<'_> {
         self.plan.systems.settings.interval + self.plan.storage.latency.ns()
     }
 
-    fn very_early(&self) -> Range<Nanos> {
+    pub(super) fn very_early(&self) -> Range<Nanos> {
         let Range { start, end } = self.swarm.span();
         start..start + (end - start).div_ceil(8)
     }
 
     /// The part of this time in which faults may begin, if there is one.
-    fn in_span(&self, time: Range<Nanos>) -> Option<Range<Nanos>> {
+    pub(super) fn in_span(&self, time: Range<Nanos>) -> Option<Range<Nanos>> {
         let span = self.swarm.span();
         Some(time.start.max(span.start)..time.end.min(span.end)).filter(|it| !it.is_empty())
     }
