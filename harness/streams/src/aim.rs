@@ -86,7 +86,7 @@ pub fn aim(config: &RunConfig, swarm: &Swarm, seed: Seed, reference: &RunLog) ->
             Finding::Useless => {}
         }
     }
-    if let Some(mut faults) = aim.overtaken_replay() {
+    if let Some(mut faults) = aim.fixed_schedule() {
         FaultConfig::number(&mut faults);
         let log = run_with(faults);
         trials += 1;

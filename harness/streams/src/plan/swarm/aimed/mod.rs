@@ -5,8 +5,8 @@
 //! reached in every interval. Most faults follow an earlier one closely, in time and in place: the
 //! states that are rarely tested are those in which the system is still dealing with something.
 
+mod fixed;
 mod openings;
-mod overtaken_replay;
 
 use super::place::Places;
 use super::points::{MachinePoints, Pair, Pairs};
