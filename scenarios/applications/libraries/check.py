@@ -93,13 +93,14 @@ def read_findings(row: Row, records: Path) -> set[Finding]:
         for trial in record["history"]["steps"].get("trial", []):
             runs += 1
             if isinstance(output["downtime"], dict):
-                downtime_ns = max(downtime_ns, output["downtime"]["ns"])
+                # If the last rows were lost, the only entry is a lower bound.
+                downtime_ns = max(downtime_ns, *output["downtime"].values())
             for kind, field in KINDS.items():
                 if output["counts"][field]:
                     findings.add(Finding(kind, trial["step"]))
     if runs == 0:
         sys.exit(f"error: the sweep of {row.name} tried no step")
-    print(f"{row.name}: {runs} runs, longest downtime {downtime_ns / 1e9:.0f} s")
+    print(f"{row.name}: {runs} runs, longest downtime at least {downtime_ns / 1e9:.0f} s")
     return findings
 
 
