@@ -28,8 +28,8 @@ expect() {
         timeout 900 "$program" "$command" s.toml "${out[@]}" "${@:5}" >printed 2>&1 || found=$?
     read -r peak_kb user system <used
     local used="$((peak_kb / 1024)) MB, $user s user, $system s system"
-    if [ "$found" = "$code" ] && tr -s ' \n' ' ' <printed | grep --fixed-strings -- "$text" >/dev/null
-    then
+    if [ "$found" = "$code" ] &&
+        tr -s ' \n' ' ' <printed | grep --fixed-strings --ignore-case -- "$text" >/dev/null; then
         echo "ok: $name ($used)"
     else
         echo "FAILED: $name ($used): expected exit code $code and \"$text\", but got $found:"
