@@ -28,8 +28,8 @@ expect() {
         timeout 900 "$program" "$command" s.toml "${out[@]}" "${@:5}" >printed 2>&1 || found=$?
     read -r peak_kb user system <used
     local used="$((peak_kb / 1024)) MB, $user s user, $system s system"
-    if [ "$found" = "$code" ] &&
-        tr -s ' \n' ' ' <printed | grep --fixed-strings --ignore-case -- "$text" >/dev/null; then
+    if [ "$found" = "$code" ] && tr -s ' \n' ' ' <printed | grep --fixed-strings -- "$text" >/dev/null
+    then
         echo "ok: $name ($used)"
     else
         echo "FAILED: $name ($used): expected exit code $code and \"$text\", but got $found:"
@@ -206,7 +206,7 @@ part_rows() {
     expect "nearly all of them late" 0 "1 run"
     scenario active-standby 'pipeline = { name = "nexmark-q1", protect = ["convert"] }' \
         'input = { nexmark = { events = 5000000 }, rate_per_s = 10000 }' "$(loss convert 100s)"
-    expect "5 million NEXMark events" 0 "$ONCE"
+    expect "5 million NEXMark events" 0 "Exactly once."
     awk 'BEGIN { print "k,v"; for (n = 0; n < 5000000; n++) print "key" n % 100000 "," n % 97 }' \
         >rows.csv
     scenario active-standby "$COUNT" 'sink = { reads = "upsert" }' \
