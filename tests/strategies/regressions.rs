@@ -104,6 +104,7 @@ const NAMES: &[&str] = &[
     "transaction-expires-before-its-checkpoint",
     "trigger-dropped",
     "trigger-dropped-chain",
+    "trimmed-for-the-old-keys",
     "trimmed-on-one-channel",
     "two-lead-in-one-term",
     "untrimmed-after-a-rescaling",

@@ -16,6 +16,8 @@ pub struct Downstream {
     /// The node that leads `instance`, as far as this node knows.
     pub primary: NodeId,
     pub term: Term,
+    /// This node has restarted, and the receiver has not told it its term since.
+    pub is_term_unknown: bool,
     pub feed: Feed,
     pub retain: bool,
     /// Retained tuples: sent and not trimmed yet, in the order of sending.

@@ -37,6 +37,7 @@ impl Outbox {
                     instance,
                     primary: cx.plan.instance(instance).replicas[0],
                     term: 1,
+                    is_term_unknown: false,
                     feed: contract.feed,
                     retain: contract.retain,
                     log: Log::default(),
@@ -338,12 +339,33 @@ impl Outbox {
         }
     }
 
+    /// This node has restarted, and knows the term of no receiver.
+    pub(crate) fn forget_terms(&mut self) {
+        for downstream in &mut self.downstream {
+            downstream.is_term_unknown = true;
+        }
+    }
+
+    /// Whether the receiver of `channel` may have been rescaled without this node's knowledge. The
+    /// log of the channel then has tuples of keys that have moved to other instances.
+    pub(super) fn may_have_missed_rescaling(&self, cx: &Cx, channel: ChannelId) -> bool {
+        let is_unknown = |index: &usize| {
+            let downstream = &self.downstream[*index];
+            downstream.channel == channel && downstream.is_term_unknown
+        };
+        self.edges.iter().any(|edge| {
+            let is_due = edge.rescale.is_some_and(|rescale| rescale.at <= cx.now);
+            is_due && !edge.rescaled && edge.channels.iter().any(is_unknown)
+        })
+    }
+
     /// A neighbour's leadership changed.
     pub fn repoint(&mut self, instance: InstanceId, primary: NodeId, term: Term) {
         for downstream in &mut self.downstream {
             if downstream.instance == instance && term >= downstream.term {
                 downstream.primary = primary;
                 downstream.term = term;
+                downstream.is_term_unknown = false;
             }
         }
         if term >= RESCALED {

@@ -34,6 +34,8 @@ impl Ports {
         fx: &mut Effects,
     ) {
         match link {
+            // The receiver speaks of its own keys only. A later trim includes this one.
+            Link::Trim { channel, .. } if self.outbox.may_have_missed_rescaling(cx, *channel) => {}
             Link::Trim { channel, safe } => self.outbox.trim(*channel, safe),
             Link::Takeover { instance, node, term, resend } => {
                 let Some((known, _)) = self.known(*instance) else { return };

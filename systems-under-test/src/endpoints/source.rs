@@ -53,6 +53,7 @@ impl Source {
     fn start(&mut self, cx: &Cx, incarnation: u32, fx: &mut Effects) {
         self.term = incarnation;
         if incarnation > 1 {
+            self.ports.outbox.forget_terms();
             for channel in &cx.plan.instance(cx.instance()).outputs {
                 let readers = &cx.plan.instance(cx.plan.channel(*channel).to).replicas;
                 self.silent.extend(readers.iter().map(|reader| (*channel, *reader)));

@@ -42,6 +42,9 @@ impl<P: ReplicaProtocol> ReplicaNode<P> {
 
 impl<P: ReplicaProtocol> Node for ReplicaNode<P> {
     fn on(&mut self, cx: &Cx, event: Event, fx: &mut Effects) {
+        if let Event::Started { incarnation: 2.., .. } = event {
+            self.state.task.ports.outbox.forget_terms();
+        }
         let change = self.state.member.on(cx, &event, fx);
         let ReplicaNode { protocol, state } = self;
         let replica = &mut Replica { cx, fx, state };
