@@ -1,19 +1,13 @@
 //! Turns records, JSON documents and the results of queries into rows.
 
 use aftermath_core::application::Row;
+use aftermath_core::application::cells::{BYTE_ORDER_MARK, free_name, from_element, object};
 use serde_json::value::RawValue;
 use std::borrow::Cow;
-use std::collections::BTreeMap;
 
-/// The column of a record that is no JSON object.
-pub const VALUE: &str = "value";
-
-/// Objects that are nested more deeply stay JSON text, which bounds the recursion.
-const DEPTH_MAX: usize = 32;
-
-type Object<'a> = BTreeMap<String, &'a RawValue>;
-
-const BYTE_ORDER_MARK: &str = "\u{feff}";
+pub use aftermath_core::application::cells::{
+    VALUE, add_cell, add_column, from_text, text_of, unquoted,
+};
 
 /// What a program has written, as UTF-8 and without the byte order marks that some programs put
 /// before the first line of each start. Such a mark would make one row differ from its copies.
@@ -40,17 +34,6 @@ fn from_utf16(bytes: &[u8], unit: fn([u8; 2]) -> u16) -> Vec<u8> {
         text.push(char::REPLACEMENT_CHARACTER);
     }
     text.into_bytes()
-}
-
-/// The row of one record: the fields of a JSON object, or else the whole text as `value`.
-pub fn from_text(bytes: &[u8]) -> Row {
-    let text = text_of(bytes);
-    let mut row = Row::new();
-    match object(text.trim_start_matches(BYTE_ORDER_MARK)) {
-        Some(fields) => add_fields(&mut row, "", fields, 0),
-        None => add_column(&mut row, VALUE, text),
-    }
-    row
 }
 
 /// One row for each line that is not blank. A last line without its end counts too.
@@ -93,15 +76,6 @@ fn from_json(bytes: &[u8]) -> Option<Vec<Row>> {
     Some(values.into_iter().map(from_element).collect())
 }
 
-fn from_element(element: &RawValue) -> Row {
-    if element.get().starts_with('{') {
-        return from_text(element.get().as_bytes());
-    }
-    let mut row = Row::new();
-    add_json(&mut row, VALUE, element, 0);
-    row
-}
-
 /// The rows of a table. A cell that is `None` is NULL.
 pub fn from_table(columns: &[String], records: Vec<Vec<Option<String>>>) -> Vec<Row> {
     // The names are made distinct first, so that a NULL does not move a later cell to another name.
@@ -123,72 +97,4 @@ fn from_cells(names: &[String], cells: Vec<Option<String>>) -> Row {
         }
     }
     row
-}
-
-/// Adds a cell to a row. If it holds a JSON object, its fields become columns such as `payload.id`.
-pub fn add_cell(row: &mut Row, name: &str, text: String) {
-    match object(&text) {
-        Some(fields) if !fields.is_empty() => add_fields(row, &format!("{name}."), fields, 1),
-        _ => add_column(row, name, text),
-    }
-}
-
-/// Adds a column to a row. If `id` is taken, the column is called `id_2`.
-pub fn add_column(row: &mut Row, name: &str, text: String) {
-    row.insert(free_name(row, name), text);
-}
-
-fn free_name(row: &Row, name: &str) -> String {
-    let mut candidate = name.to_string();
-    let mut number = 1;
-    while row.contains_key(&candidate) {
-        number += 1;
-        candidate = format!("{name}_{number}");
-    }
-    candidate
-}
-
-/// Bytes as text. Those that are not UTF-8 are written like `\xff`, so that they still differ.
-pub fn text_of(bytes: &[u8]) -> String {
-    let mut text = String::with_capacity(bytes.len());
-    for chunk in bytes.utf8_chunks() {
-        text.push_str(chunk.valid());
-        text.extend(chunk.invalid().escape_ascii().map(char::from));
-    }
-    text
-}
-
-fn object(text: &str) -> Option<Object<'_>> {
-    if !text.trim_start().starts_with('{') {
-        return None;
-    }
-    serde_json::from_str(text).ok()
-}
-
-fn add_fields(row: &mut Row, prefix: &str, fields: Object, depth: usize) {
-    for (name, value) in fields {
-        add_json(row, &format!("{prefix}{name}"), value, depth);
-    }
-}
-
-fn add_json(row: &mut Row, name: &str, value: &RawValue, depth: usize) {
-    let json = value.get();
-    if json == "null" {
-        return;
-    }
-    match object(json) {
-        Some(fields) if !fields.is_empty() && depth < DEPTH_MAX => {
-            add_fields(row, &format!("{name}."), fields, depth + 1);
-        }
-        _ => add_column(row, name, unquoted(value)),
-    }
-}
-
-/// The text of a JSON string, or the spelling of any other value.
-pub fn unquoted(value: &RawValue) -> String {
-    let json = value.get();
-    if !json.starts_with('"') {
-        return json.to_string();
-    }
-    serde_json::from_str(json).unwrap_or_else(|_| json.to_string())
 }

@@ -4,9 +4,11 @@
 //! | module | contents |
 //! |---|---|
 //! | this file | the inputs and outputs as a scenario describes them |
+//! | `cells` | how a record becomes the cells of a row |
 //! | `rows` | the rows of an output, and the part of them that is compared |
 //! | `run` | the plan of one run, and what it observed |
 
+pub mod cells;
 mod rows;
 mod run;
 

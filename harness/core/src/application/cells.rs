@@ -1,0 +1,108 @@
+//! Turns one record into the cells of a row. The fields of a JSON object become columns, with dots
+//! in the names of nested ones.
+
+use super::Row;
+use serde_json::value::RawValue;
+use std::collections::BTreeMap;
+
+/// The column of a record that is no JSON object.
+pub const VALUE: &str = "value";
+
+/// Objects that are nested more deeply stay JSON text, which bounds the recursion.
+const DEPTH_MAX: usize = 32;
+
+pub type Object<'a> = BTreeMap<String, &'a RawValue>;
+
+pub const BYTE_ORDER_MARK: &str = "\u{feff}";
+
+/// The row of one record: the fields of a JSON object, or else the whole text as `value`.
+pub fn from_text(bytes: &[u8]) -> Row {
+    let text = text_of(bytes);
+    let mut row = Row::new();
+    match object(text.trim_start_matches(BYTE_ORDER_MARK)) {
+        Some(fields) => add_fields(&mut row, "", fields, 0),
+        None => add_column(&mut row, VALUE, text),
+    }
+    row
+}
+
+/// The row of one element of a JSON array.
+pub fn from_element(element: &RawValue) -> Row {
+    if element.get().starts_with('{') {
+        return from_text(element.get().as_bytes());
+    }
+    let mut row = Row::new();
+    add_json(&mut row, VALUE, element, 0);
+    row
+}
+
+/// Adds a cell to a row. If it holds a JSON object, its fields become columns such as `payload.id`.
+pub fn add_cell(row: &mut Row, name: &str, text: String) {
+    match object(&text) {
+        Some(fields) if !fields.is_empty() => add_fields(row, &format!("{name}."), fields, 1),
+        _ => add_column(row, name, text),
+    }
+}
+
+/// Adds a column to a row. If `id` is taken, the column is called `id_2`.
+pub fn add_column(row: &mut Row, name: &str, text: String) {
+    row.insert(free_name(row, name), text);
+}
+
+/// The name, or the first of `name_2`, `name_3` and so on that the row lacks.
+pub fn free_name(row: &Row, name: &str) -> String {
+    let mut candidate = name.to_string();
+    let mut number = 1;
+    while row.contains_key(&candidate) {
+        number += 1;
+        candidate = format!("{name}_{number}");
+    }
+    candidate
+}
+
+/// Bytes as text. Those that are not UTF-8 are written like `\xff`, so that they still differ.
+pub fn text_of(bytes: &[u8]) -> String {
+    let mut text = String::with_capacity(bytes.len());
+    for chunk in bytes.utf8_chunks() {
+        text.push_str(chunk.valid());
+        text.extend(chunk.invalid().escape_ascii().map(char::from));
+    }
+    text
+}
+
+/// The fields of a text that is a JSON object.
+pub fn object(text: &str) -> Option<Object<'_>> {
+    if !text.trim_start().starts_with('{') {
+        return None;
+    }
+    serde_json::from_str(text).ok()
+}
+
+fn add_fields(row: &mut Row, prefix: &str, fields: Object, depth: usize) {
+    for (name, value) in fields {
+        add_json(row, &format!("{prefix}{name}"), value, depth);
+    }
+}
+
+/// Adds a JSON value under a name. `null` adds nothing. `depth` counts the objects around it.
+pub fn add_json(row: &mut Row, name: &str, value: &RawValue, depth: usize) {
+    let json = value.get();
+    if json == "null" {
+        return;
+    }
+    match object(json) {
+        Some(fields) if !fields.is_empty() && depth < DEPTH_MAX => {
+            add_fields(row, &format!("{name}."), fields, depth + 1);
+        }
+        _ => add_column(row, name, unquoted(value)),
+    }
+}
+
+/// The text of a JSON string, or the spelling of any other value.
+pub fn unquoted(value: &RawValue) -> String {
+    let json = value.get();
+    if !json.starts_with('"') {
+        return json.to_string();
+    }
+    serde_json::from_str(json).unwrap_or_else(|_| json.to_string())
+}
