@@ -1,7 +1,9 @@
 //! Turns records, JSON documents and the results of queries into rows.
 
 use aftermath_core::application::Row;
-use aftermath_core::application::cells::{BYTE_ORDER_MARK, free_name, from_element, object};
+use aftermath_core::application::cells::{
+    BYTE_ORDER_MARK, as_strict_json, free_name, from_element, object,
+};
 use serde_json::value::RawValue;
 use std::borrow::Cow;
 
@@ -11,11 +13,22 @@ pub use aftermath_core::application::cells::{
 
 /// What a program has written, as UTF-8 and without the byte order marks that some programs put
 /// before the first line of each start. Such a mark would make one row differ from its copies.
-/// A file can be torn anywhere, so half a character of UTF-16 is replaced, and is no error.
+/// Without a mark, UTF-16 and UTF-32 show in the zeros of their first characters. A file can be
+/// torn anywhere, so half a character is replaced, and is no error.
 pub fn decoded(bytes: &[u8]) -> Cow<'_, [u8]> {
     let bytes = match bytes {
-        [0xff, 0xfe, ..] => Cow::Owned(from_utf16(bytes, u16::from_le_bytes)),
-        [0xfe, 0xff, ..] => Cow::Owned(from_utf16(bytes, u16::from_be_bytes)),
+        [0xff, 0xfe, 0, 0, ..] | [1..=255, 0, 0, 0, 1..=255, 0, 0, 0, ..] => {
+            Cow::Owned(from_utf32(bytes, u32::from_le_bytes))
+        }
+        [0, 0, 0xfe, 0xff, ..] | [0, 0, 0, 1..=255, 0, 0, 0, 1..=255, ..] => {
+            Cow::Owned(from_utf32(bytes, u32::from_be_bytes))
+        }
+        [0xff, 0xfe, ..] | [1..=255, 0, 1..=255, 0, ..] => {
+            Cow::Owned(from_utf16(bytes, u16::from_le_bytes))
+        }
+        [0xfe, 0xff, ..] | [0, 1..=255, 0, 1..=255, ..] => {
+            Cow::Owned(from_utf16(bytes, u16::from_be_bytes))
+        }
         _ => Cow::Borrowed(bytes),
     };
     let mark = BYTE_ORDER_MARK.as_bytes();
@@ -36,16 +49,25 @@ fn from_utf16(bytes: &[u8], unit: fn([u8; 2]) -> u16) -> Vec<u8> {
     text.into_bytes()
 }
 
-/// One row for each line that is not blank. A last line without its end counts too.
+fn from_utf32(bytes: &[u8], unit: fn([u8; 4]) -> u32) -> Vec<u8> {
+    let letter = |bytes: &[u8]| char::from_u32(unit(bytes.try_into().ok()?));
+    let letters = bytes.chunks(4).map(|bytes| letter(bytes).unwrap_or(char::REPLACEMENT_CHARACTER));
+    letters.collect::<String>().into_bytes()
+}
+
+/// One row for each line that is not blank. A last line without its end counts too. A carriage
+/// return alone ends a line only in a text that has no line feed.
 pub fn from_lines(bytes: &[u8]) -> Vec<Row> {
-    let lines = bytes.split(|byte| *byte == b'\n').filter(|line| !line.trim_ascii().is_empty());
+    let end = if bytes.contains(&b'\n') { b'\n' } else { b'\r' };
+    let lines = bytes.split(|byte| *byte == end).filter(|line| !line.trim_ascii().is_empty());
     lines.map(|line| from_text(line.strip_suffix(b"\r").unwrap_or(line))).collect()
 }
 
 /// The rows of a JSON array or of a sequence of JSON objects, however they are divided into lines.
 /// Any other text has one row for each line.
 pub fn from_document(bytes: &[u8]) -> Vec<Row> {
-    from_json(bytes).unwrap_or_else(|| from_lines(bytes))
+    let repaired = || from_json(as_strict_json(bytes).as_bytes());
+    from_json(bytes).or_else(repaired).unwrap_or_else(|| from_lines(bytes))
 }
 
 /// As [`from_document`], but an object whose only list has objects stands for that list, since many

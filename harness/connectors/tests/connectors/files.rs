@@ -86,3 +86,31 @@ fn patterns_match_in_the_order_of_paths_and_skip_hidden_files() {
         );
     }
 }
+
+#[test]
+fn utf16_and_utf32_are_read_without_a_mark_too() {
+    let text = "id,who\r\n1,Zoë\r\n";
+    let encodings: [Vec<u8>; 4] = [
+        text.encode_utf16().flat_map(u16::to_le_bytes).collect(),
+        text.encode_utf16().flat_map(u16::to_be_bytes).collect(),
+        text.chars().map(u32::from).flat_map(u32::to_le_bytes).collect(),
+        text.chars().map(u32::from).flat_map(u32::to_be_bytes).collect(),
+    ];
+    for bytes in encodings {
+        assert_eq!(rows_of("a.csv", &bytes), "id=1 who=Zoë", "{bytes:?}");
+    }
+}
+
+#[test]
+fn lines_may_end_with_a_carriage_return_alone() {
+    assert_eq!(rows_of("a.jsonl", "{\"n\":1}\r{\"n\":2}\r"), "n=1 | n=2");
+    assert_eq!(rows_of("a.log", "10%\r100%\n"), "value=10%\r100%");
+}
+
+#[test]
+fn json_may_have_what_python_and_latin_1_put_into_it() {
+    let line = r#"{"n": 1, "rate": NaN, "low": -Infinity, "s": "a \" NaN"}"#;
+    assert_eq!(rows_of("a.jsonl", line), r#"low=-Infinity n=1 rate=NaN s=a " NaN"#);
+    assert_eq!(rows_of("a.jsonl", b"{\"n\": 1, \"who\": \"Zo\xeb\"}"), r"n=1 who=Zo\xeb");
+    assert_eq!(rows_of("a.json", "[\n{\"n\": NaN},\n{\"n\": 2}\n]"), "n=NaN | n=2");
+}

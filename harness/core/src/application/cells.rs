@@ -19,11 +19,55 @@ pub const BYTE_ORDER_MARK: &str = "\u{feff}";
 pub fn from_text(bytes: &[u8]) -> Row {
     let text = text_of(bytes);
     let mut row = Row::new();
-    match object(text.trim_start_matches(BYTE_ORDER_MARK)) {
-        Some(fields) => add_fields(&mut row, "", fields, 0),
-        None => add_column(&mut row, VALUE, text),
+    let json = text.trim_start_matches(BYTE_ORDER_MARK);
+    if let Some(fields) = object(json) {
+        add_fields(&mut row, "", fields, 0);
+    } else if json.trim_start().starts_with('{')
+        && let Some(fields) = object(&as_strict_json(bytes))
+    {
+        add_fields(&mut row, "", fields, 0);
+    } else {
+        add_column(&mut row, VALUE, text);
     }
     row
+}
+
+/// Repairs what programs write although JSON forbids it: Python's `NaN` and `Infinity` become
+/// strings, and a byte that is not UTF-8, such as a letter of Latin-1, becomes the text `\xe9`.
+pub fn as_strict_json(bytes: &[u8]) -> String {
+    let mut text = String::with_capacity(bytes.len());
+    for chunk in bytes.utf8_chunks() {
+        text.push_str(chunk.valid());
+        for byte in chunk.invalid() {
+            text.push_str(&format!("\\\\x{byte:02x}"));
+        }
+    }
+    let mut json = String::with_capacity(text.len());
+    let mut rest = text.trim_start_matches(BYTE_ORDER_MARK);
+    while let Some(first) = rest.chars().next() {
+        let word = ["NaN", "Infinity", "-Infinity"].into_iter().find(|word| rest.starts_with(word));
+        let length = match word {
+            Some(word) => word.len(),
+            None if first == '"' => string_length(rest),
+            None => first.len_utf8(),
+        };
+        let quote = if word.is_some() { "\"" } else { "" };
+        json.extend([quote, &rest[..length], quote]);
+        rest = &rest[length..];
+    }
+    json
+}
+
+/// The bytes of the JSON string that a text starts with, or of the whole text if that is cut off.
+fn string_length(text: &str) -> usize {
+    let mut is_escaped = false;
+    for (at, byte) in text.bytes().enumerate().skip(1) {
+        if byte == b'"' && !is_escaped {
+            return at + 1;
+        }
+        is_escaped = byte == b'\\' && !is_escaped;
+    }
+    text.len()
 }
 
 /// The row of one element of a JSON array.
