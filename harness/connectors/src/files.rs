@@ -4,8 +4,9 @@
 //! error here, and whatever cannot be parsed still becomes a row.
 
 use crate::connector::{Connector, Context, cannot_show};
+use crate::delimited::{self, CSV_DELIMITERS};
 use crate::{pattern, rows};
-use aftermath_core::application::{Row, Source};
+use aftermath_core::application::{Output, Row, Source};
 use std::collections::BTreeSet;
 use std::fs;
 use std::io::{self, ErrorKind};
@@ -15,12 +16,15 @@ const SHARED_PREFIX: &str = "$RUN/";
 
 pub struct Files {
     nodes: Vec<String>,
+    /// The columns that the output names.
+    named: Vec<String>,
     context: Context,
 }
 
 impl Files {
-    pub fn new(nodes: &[String], context: &Context) -> Files {
-        Files { nodes: nodes.to_vec(), context: context.clone() }
+    pub fn new(output: &Output, context: &Context) -> Files {
+        let named = [&output.key[..], &output.ignore].concat();
+        Files { nodes: output.nodes.clone(), named, context: context.clone() }
     }
 
     /// The files that match a pattern, sorted by their paths.
@@ -56,7 +60,8 @@ impl Connector for Files {
         };
         let mut rows = Vec::new();
         for path in self.matching(pattern)? {
-            rows.append(&mut read_file(&path).map_err(|error| unreadable(&path, error))?);
+            let own = read_file(&path, &self.named).map_err(|error| unreadable(&path, error))?;
+            rows.extend(own);
         }
         Ok(rows)
     }
@@ -109,49 +114,16 @@ fn is_absent(error: &io::Error) -> bool {
     matches!(error.kind(), ErrorKind::NotFound | ErrorKind::NotADirectory)
 }
 
-fn read_file(path: &Path) -> io::Result<Vec<Row>> {
+fn read_file(path: &Path, named: &[String]) -> io::Result<Vec<Row>> {
     let written = fs::read(path)?;
     let bytes = rows::decoded(&written);
     match path.extension().unwrap_or_default().to_string_lossy().to_lowercase().as_str() {
-        "csv" => from_csv(&bytes),
-        "tsv" => from_delimited(&bytes, b'\t'),
+        "csv" => delimited::read(&bytes, CSV_DELIMITERS, named),
+        "tsv" => delimited::read(&bytes, b"\t", named),
         "json" => Ok(rows::from_document(&bytes)),
         "avro" | "gz" | "orc" | "parquet" | "zst" => {
             Err(io::Error::other("`files` reads only text: use a `command` that prints the rows"))
         }
         _ => Ok(rows::from_lines(&bytes)),
     }
-}
-
-/// A `.csv` file may have semicolons or tabs, and above its header the line `sep=;` for Excel.
-fn from_csv(bytes: &[u8]) -> io::Result<Vec<Row>> {
-    if let [b's', b'e', b'p', b'=', delimiter, rest @ ..] = bytes
-        && matches!(rest, [] | [b'\r' | b'\n', ..])
-    {
-        return from_delimited(rest, *delimiter);
-    }
-    let mut lines = bytes.split(|byte| b"\r\n".contains(byte));
-    let header = lines.find(|line| !line.is_empty()).unwrap_or_default();
-    // Every second part of the header is between quotes, where nothing separates cells.
-    let unquoted: Vec<&[u8]> = header.split(|byte| *byte == b'"').step_by(2).collect();
-    let unquoted = unquoted.concat();
-    let delimiter = b",;\t".iter().find(|delimiter| unquoted.contains(delimiter));
-    from_delimited(bytes, delimiter.copied().unwrap_or(b','))
-}
-
-/// The rows below a header. Cells beyond the header get names such as `column_4`.
-fn from_delimited(bytes: &[u8], delimiter: u8) -> io::Result<Vec<Row>> {
-    let mut reader =
-        csv::ReaderBuilder::new().delimiter(delimiter).flexible(true).from_reader(bytes);
-    let names = reader.byte_headers()?.iter();
-    let mut columns: Vec<String> = names.map(|name| rows::text_of(name.trim_ascii())).collect();
-    let mut records = Vec::new();
-    for record in reader.byte_records() {
-        let record = record?;
-        while columns.len() < record.len() {
-            columns.push(format!("column_{}", columns.len() + 1));
-        }
-        records.push(record.iter().map(|cell| Some(rows::text_of(cell))).collect());
-    }
-    Ok(rows::from_table(&columns, records))
 }

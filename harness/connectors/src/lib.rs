@@ -13,7 +13,7 @@
 //! | `brokers` | Kafka, AMQP and NATS |
 //! | `http` | HTTP inputs and outputs, and the stand-in for a third party |
 //! | `command`, `files` | scripts, and files as outputs |
-//! | `rows` | how records become rows |
+//! | `rows`, `delimited` | how records and CSV files become rows |
 //! | `net`, `session` | sockets, and connections that stay open |
 //! | `pattern`, `ids` | patterns with `*`, and names without their generated ids |
 #![cfg(target_os = "linux")]
@@ -21,6 +21,7 @@
 mod brokers;
 mod command;
 mod connector;
+mod delimited;
 mod files;
 mod http;
 mod ids;
@@ -75,7 +76,7 @@ pub fn for_output(
     match &output.source {
         Source::Http { port, .. } => Box::new(http::client::Client::new(nodes, *port, context)),
         Source::Command(_) => Box::new(command::Scripts::new(context)),
-        Source::Files(_) => Box::new(files::Files::new(nodes, context)),
+        Source::Files(_) => Box::new(files::Files::new(output, context)),
         Source::Sqlite { file, .. } => Box::new(sql::sqlite::Sqlite::new(output, file, context)),
         Source::Sql(_) | Source::Channel(_) | Source::Calls(_) => {
             to_first_node(nodes, server, context)

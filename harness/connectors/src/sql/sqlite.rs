@@ -46,7 +46,7 @@ impl Sqlite {
     pub fn new(output: &Output, pattern: &str, context: &Context) -> Sqlite {
         Sqlite {
             not_pending: output.not_pending.clone(),
-            files: Files::new(&output.nodes, context),
+            files: Files::new(output, context),
             pattern: pattern.to_string(),
             timeout: context.timeout,
             copies: BTreeMap::new(),

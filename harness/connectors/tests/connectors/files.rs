@@ -114,3 +114,24 @@ fn json_may_have_what_python_and_latin_1_put_into_it() {
     assert_eq!(rows_of("a.jsonl", b"{\"n\": 1, \"who\": \"Zo\xeb\"}"), r"n=1 who=Zo\xeb");
     assert_eq!(rows_of("a.json", "[\n{\"n\": NaN},\n{\"n\": 2}\n]"), "n=NaN | n=2");
 }
+
+#[test]
+fn a_first_line_with_values_is_a_row() {
+    assert_eq!(
+        rows_of("a.csv", "ann,5\nbob,7\n"),
+        "column_1=ann column_2=5 | column_1=bob column_2=7"
+    );
+    assert_eq!(rows_of("a.csv", "orders-1;tea\n"), "column_1=orders-1 column_2=tea");
+    assert_eq!(rows_of("a.csv", "fa8fad5b-d9cb,ann\n"), "column_1=fa8fad5b-d9cb column_2=ann");
+    assert_eq!(rows_of("a.csv", "address1,p99\nx,y\n"), "address1=x p99=y");
+}
+
+#[test]
+fn a_title_is_neither_a_row_nor_the_header() {
+    for title in ["# orders\n", "# orders, by day\r\n# v2\r\n", "Orders of today\n\n"] {
+        assert_eq!(rows_of("a.csv", format!("{title}id;sum\n1;5\n")), "id=1 sum=5", "{title}");
+    }
+    assert_eq!(rows_of("a.csv", "# orders\nid\n1\n"), "id=1");
+    assert_eq!(rows_of("a.csv", "# id,sum\n1,5\n"), "column_1=1 column_2=5");
+    assert_eq!(rows_of("a.csv", "who\nann\nbob\n"), "who=ann | who=bob");
+}

@@ -1,0 +1,115 @@
+//! Reads CSV and TSV files as programs write them: with a header or without, and perhaps a title.
+//!
+//! A line that is taken for the wrong one of these shows as a lost or duplicated row as soon as a
+//! restart begins a second file.
+
+use crate::rows;
+use aftermath_core::application::Row;
+use std::io;
+
+/// The most lines above a header.
+const TITLE_LINES_MAX: usize = 10;
+
+/// The shortest text of hexadecimal digits that is an id, and no word.
+const HEX_ID_LENGTH_MIN: usize = 8;
+
+/// The delimiters that a `.csv` file may have, in the order in which they are looked for.
+pub const CSV_DELIMITERS: &[u8] = b",;\t";
+
+/// The rows of a file with one of these delimiters. `named` are the columns that the scenario names.
+/// Cells without a header get names such as `column_4`.
+pub fn read(bytes: &[u8], delimiters: &[u8], named: &[String]) -> io::Result<Vec<Row>> {
+    // Excel takes its delimiter from this line.
+    if let [b's', b'e', b'p', b'=', delimiter, rest @ ..] = bytes
+        && matches!(rest, [] | [b'\r' | b'\n', ..])
+    {
+        return read(rest, &[*delimiter], named);
+    }
+    let bytes = without_title(bytes, delimiters, named);
+    let mut records = parse(bytes, delimiter_of(first_line(bytes), delimiters))?;
+    let has_header = records.first().is_some_and(|cells| is_header(cells, named));
+    let mut columns = Vec::new();
+    if has_header {
+        columns.extend(records.remove(0).iter().map(|name| name.trim_ascii().to_string()));
+    }
+    let width = records.iter().map(Vec::len).max().unwrap_or(0);
+    while columns.len() < width {
+        columns.push(format!("column_{}", columns.len() + 1));
+    }
+    let records = records.into_iter().map(|cells| cells.into_iter().map(Some).collect());
+    Ok(rows::from_table(&columns, records.collect()))
+}
+
+fn parse(bytes: &[u8], delimiter: u8) -> io::Result<Vec<Vec<String>>> {
+    let mut builder = csv::ReaderBuilder::new();
+    let mut reader =
+        builder.delimiter(delimiter).has_headers(false).flexible(true).from_reader(bytes);
+    let mut records = Vec::new();
+    for record in reader.byte_records() {
+        records.push(record?.iter().map(rows::text_of).collect());
+    }
+    Ok(records)
+}
+
+fn is_line_end(byte: &u8) -> bool {
+    b"\r\n".contains(byte)
+}
+
+fn first_line(bytes: &[u8]) -> &[u8] {
+    bytes.split(is_line_end).find(|line| !line.is_empty()).unwrap_or_default()
+}
+
+fn delimiter_of(line: &[u8], delimiters: &[u8]) -> u8 {
+    // Every second part of the line is between quotes, where nothing separates cells.
+    let unquoted: Vec<&[u8]> = line.split(|byte| *byte == b'"').step_by(2).collect();
+    let unquoted = unquoted.concat();
+    *delimiters.iter().find(|delimiter| unquoted.contains(delimiter)).unwrap_or(&delimiters[0])
+}
+
+/// Leaves out the comments at the top, and lines of one cell above a header of several.
+fn without_title<'a>(bytes: &'a [u8], delimiters: &[u8], named: &[String]) -> &'a [u8] {
+    let cells_of = |line: &[u8]| {
+        let records = parse(line, delimiter_of(line, delimiters)).unwrap_or_default();
+        records.into_iter().next().unwrap_or_default()
+    };
+    let mut below_comments = None;
+    let mut rest = bytes;
+    for _ in 0..=TITLE_LINES_MAX {
+        rest = &rest[rest.iter().take_while(|byte| is_line_end(byte)).count()..];
+        let line = first_line(rest);
+        let cells = cells_of(line);
+        let is_header = is_header(&cells, named);
+        // A first column may be called `#`, and NumPy writes its header as a comment.
+        let is_comment = line.starts_with(b"#") && !cells.iter().any(|cell| is_named(cell, named));
+        if !is_comment {
+            if is_header && cells.len() > 1 {
+                return rest;
+            }
+            below_comments.get_or_insert(rest);
+            if cells.len() != 1 || !is_header {
+                break;
+            }
+        }
+        rest = &rest[line.len()..];
+    }
+    below_comments.unwrap_or(bytes)
+}
+
+fn is_named(cell: &str, named: &[String]) -> bool {
+    named.iter().any(|name| name == cell.trim_ascii())
+}
+
+/// Whether a line names columns. It does unless a cell is a number, a time, an address or an id such
+/// as `order-7`, and always if the scenario names one of its cells.
+fn is_header(cells: &[String], named: &[String]) -> bool {
+    let is_value = |cell: &String| {
+        let cell = cell.trim_ascii();
+        let without_number = cell.trim_end_matches(|c: char| c.is_ascii_digit());
+        cell.trim_start_matches(['-', '+', '$']).starts_with(|c: char| c.is_ascii_digit())
+            || (without_number.len() < cell.len() && without_number.ends_with(['-', '#']))
+            || (cell.len() >= HEX_ID_LENGTH_MIN
+                && cell.chars().all(|c| c.is_ascii_hexdigit() || c == '-'))
+            || cell.find('@').is_some_and(|at| at > 0)
+    };
+    cells.iter().any(|cell| is_named(cell, named)) || !cells.iter().any(is_value)
+}
