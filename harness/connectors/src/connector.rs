@@ -1,6 +1,6 @@
 //! What all connectors have in common.
 
-use aftermath_core::application::{Destination, Message, Row, Source};
+use aftermath_core::application::{Destination, Message, Reading, Row, Source};
 use aftermath_core::servers::Holdings;
 use std::path::PathBuf;
 use std::time::Duration;
@@ -85,6 +85,12 @@ pub trait Connector {
     /// application could miss.
     fn read(&mut self, source: &Source) -> io::Result<Vec<Row>> {
         Err(cannot_show(source))
+    }
+
+    /// As `read`, with what is too restless for polls: the fields beside the list of a response,
+    /// which may have the time of that response.
+    fn read_whole(&mut self, source: &Source) -> io::Result<Reading> {
+        Ok(Reading { rows: self.read(source)?, omission: None })
     }
 
     /// Asks what the server holds. `outputs` are those that are read at it, and they are no work.

@@ -2,7 +2,7 @@
 
 use aftermath_core::application::Row;
 use aftermath_core::application::cells::{
-    BYTE_ORDER_MARK, as_strict_json, free_name, from_element, object,
+    BYTE_ORDER_MARK, as_strict_json, free_name, from_element,
 };
 use serde_json::value::RawValue;
 use std::borrow::Cow;
@@ -68,21 +68,6 @@ pub fn from_lines(bytes: &[u8]) -> Vec<Row> {
 pub fn from_document(bytes: &[u8]) -> Vec<Row> {
     let repaired = || from_json(as_strict_json(bytes).as_bytes());
     from_json(bytes).or_else(repaired).unwrap_or_else(|| from_lines(bytes))
-}
-
-/// As [`from_document`], but an object whose only list has objects stands for that list, since many
-/// APIs wrap their results: `{"count": 2, "results": [{…}, {…}]}`.
-pub fn from_response(bytes: &[u8]) -> Vec<Row> {
-    let bytes = &*decoded(bytes);
-    let fields = str::from_utf8(bytes).ok().and_then(object).unwrap_or_default();
-    let mut lists = fields.into_values().filter_map(|value| {
-        let elements: Vec<&RawValue> = serde_json::from_str(value.get()).ok()?;
-        elements.iter().all(|element| element.get().starts_with('{')).then_some(elements)
-    });
-    match (lists.next(), lists.next()) {
-        (Some(elements), None) => elements.into_iter().map(from_element).collect(),
-        _ => from_document(bytes),
-    }
 }
 
 fn from_json(bytes: &[u8]) -> Option<Vec<Row>> {

@@ -3,10 +3,12 @@
 //! Each request has a new connection. A server may close an idle one just as a request is sent, and
 //! the outcome of that request would be unknown although no fault was injected.
 
+use super::pages::{self, Page};
 use super::wire::{self, Headers};
 use crate::connector::{Connector, Context, SendError, cannot_show, cannot_take};
-use crate::{net, rows};
-use aftermath_core::application::{Destination, Message, Row, Source};
+use crate::net;
+use aftermath_core::application::cells::is_beside;
+use aftermath_core::application::{Destination, Message, Reading, Row, Source};
 use percent_encoding::{AsciiSet, CONTROLS, utf8_percent_encode};
 use std::collections::BTreeMap;
 use std::io::{self, BufRead, BufReader, ErrorKind, Read, Write};
@@ -32,6 +34,8 @@ pub struct Client {
 struct Response {
     status: u16,
     body: Vec<u8>,
+    /// Its header `Link`.
+    link: Option<String>,
 }
 
 impl Client {
@@ -57,6 +61,16 @@ impl Client {
     fn connect(&self, node: &str) -> Result<TcpStream, SendError> {
         net::connect(node, self.port, self.timeout)
             .map_err(|error| SendError::NotDelivered(error.to_string()))
+    }
+
+    fn get(&self, node: &str, path: &str) -> Result<Page, SendError> {
+        let headers = BTreeMap::from([("Accept".to_string(), "application/json, */*".to_string())]);
+        let request = Message { path: path.to_string(), headers, ..Message::default() };
+        let response = self.exchange(node, "GET", &request)?;
+        match response.status {
+            200..300 => Ok(Page { body: response.body, link: response.link }),
+            _ => Err(SendError::Rejected(response.describe())),
+        }
     }
 
     fn exchange(&self, node: &str, method: &str, message: &Message) -> Result<Response, SendError> {
@@ -98,19 +112,16 @@ impl Connector for Client {
     }
 
     fn read(&mut self, source: &Source) -> io::Result<Vec<Row>> {
+        let mut rows = self.read_whole(source)?.rows;
+        rows.retain(|row| !is_beside(row));
+        Ok(rows)
+    }
+
+    fn read_whole(&mut self, source: &Source) -> io::Result<Reading> {
         let Source::Http { path, .. } = source else {
             return Err(cannot_show(source));
         };
-        let headers = BTreeMap::from([("Accept".to_string(), "application/json, */*".to_string())]);
-        let request = Message { path: path.clone(), headers, ..Message::default() };
-        let rows = self.at_node(|client, node| {
-            let response = client.exchange(node, "GET", &request)?;
-            match response.status {
-                200..300 => Ok(rows::from_response(&response.body)),
-                _ => Err(SendError::Rejected(response.describe())),
-            }
-        });
-        Ok(rows?)
+        Ok(self.at_node(|client, node| pages::read(path, &mut |path| client.get(node, path)))?)
     }
 }
 
@@ -157,13 +168,14 @@ fn read_response(reader: &mut impl BufRead, method: &str) -> io::Result<Response
             continue;
         }
         if !wire::has_body(method, status) {
-            return Ok(Response { status, body: Vec::new() });
+            return Ok(Response { status, body: Vec::new(), link: None });
         }
-        let body = match wire::read_body(reader, &Headers::new(parsed.headers))? {
+        let headers = Headers::new(parsed.headers);
+        let body = match wire::read_body(reader, &headers)? {
             Some(body) => body,
             None => read_until_closed(reader)?,
         };
-        return Ok(Response { status, body });
+        return Ok(Response { status, body, link: headers.get("link").map(String::from) });
     }
 }
 

@@ -4,10 +4,12 @@
 //! |---|---|
 //! | `wire` | reads the head and the body of a request or a response |
 //! | `client` | inputs that are requests, and outputs that are read with `GET` |
+//! | `pages` | turns the responses of an output into rows |
 //! | `stand_in` | the server that stands in for a third party's API |
 //! | `calls` | the file of that server's calls, and outputs that are read from it |
 
 pub mod calls;
 pub mod client;
+mod pages;
 pub mod stand_in;
 mod wire;

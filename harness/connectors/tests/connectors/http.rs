@@ -1,6 +1,6 @@
 //! HTTP inputs and outputs, against scripted servers.
 
-use crate::support::{Folder, assert_has, message};
+use crate::support::{Folder, assert_has, cells, message};
 use aftermath_connectors::SendError::{self, NotDelivered, Rejected, Unknown};
 use aftermath_core::application::{Destination, Source};
 use std::io::{Read, Write};
@@ -115,4 +115,67 @@ fn an_output_is_the_body_of_a_successful_response() {
         let source = Source::Http { port: answer(response).0, path: "/".to_string() };
         assert_eq!(Folder::new().read(&[HOST], &source), rows);
     }
+}
+
+/// Reads an output whose server gives these responses in turn. Returns its rows, with the reason
+/// why some are missing, and the requested paths.
+fn read_pages(responses: &[&str]) -> (String, Vec<String>) {
+    let listener = TcpListener::bind((HOST, 0)).unwrap();
+    let source = Source::Http { port: listener.local_addr().unwrap().port(), path: "/o".into() };
+    let responses: Vec<String> = responses.iter().map(ToString::to_string).collect();
+    let server = thread::spawn(move || {
+        let serve = |response: String| {
+            let (mut stream, _) = listener.accept().unwrap();
+            let end_of_head = if response.starts_with("Link") { "" } else { "\r\n" };
+            write!(stream, "HTTP/1.0 200 OK\r\n{end_of_head}{response}").unwrap();
+            stream.shutdown(Shutdown::Write).unwrap();
+            let mut request = String::new();
+            stream.read_to_string(&mut request).unwrap();
+            request.split(' ').nth(1).unwrap().to_string()
+        };
+        responses.into_iter().map(serve).collect()
+    });
+    let reading = Folder::new().output(&[HOST], &source).read_whole(&source).unwrap();
+    let parts: Vec<String> = reading.rows.iter().map(cells).chain(reading.omission).collect();
+    (parts.join(" | "), server.join().unwrap())
+}
+
+#[test]
+fn the_fields_beside_a_list_are_one_more_row() {
+    for (response, rows) in [
+        (r#"{"balance": 7, "entries": [{"n": 1}]}"#, "n=1 | $.balance=7"),
+        (r#"{"data": [{"n": 1}], "errors": []}"#, "n=1"),
+        (r#"{"data": [], "errors": []}"#, ""),
+        (r#"{"count": 1, "next": null, "results": [{"n": 1}]}"#, "n=1"),
+        (r#"{"meta": {"total": 2, "pages": 1}, "results": [{"n": 1}]}"#, "n=1 | $.meta.total=2"),
+        (r#"{"next": 5}"#, "next=5"),
+    ] {
+        assert_eq!(read_pages(&[response]).0, rows, "{response}");
+    }
+}
+
+#[test]
+fn links_to_further_pages_are_followed() {
+    let (rows, paths) = read_pages(&[
+        r#"{"count": 3, "next": "https://shop.example/o?page=2", "results": [{"n": 1}]}"#,
+        r#"{"_links": {"next": {"href": "?page=3"}}, "results": [{"n": 2}]}"#,
+        r#"{"count": 3, "next": null, "results": [{"n": 3}]}"#,
+    ]);
+    assert_eq!(rows, "n=1 | n=2 | n=3");
+    assert_eq!(paths, ["/o", "/o?page=2", "/o?page=3"]);
+    let first = "Link: </o?p=1>; rel=\"prev\", </o?p=2>; rel=\"next\"\r\n\r\n[{\"n\": 1}]";
+    let (rows, paths) = read_pages(&[first, r#"[{"n": 2}]"#]);
+    assert_eq!((&*rows, &*paths[1]), ("n=1 | n=2", "/o?p=2"));
+}
+
+#[test]
+fn a_page_that_cannot_be_followed_says_so() {
+    for field in [r#""next_cursor": "a1""#, r#""has_more": true"#] {
+        let (rows, _) = read_pages(&[&format!(r#"{{{field}, "data": [{{"n": 1}}]}}"#)]);
+        assert_eq!(rows, "n=1 | is one page of several, and has no link to the next");
+    }
+    let last = r#"{"next_cursor": "a1", "has_more": false, "data": [{"n": 1}]}"#;
+    assert_eq!(read_pages(&[last]).0, "n=1");
+    let stuck = r#"{"next": "/o?page=2", "data": [{"n": 1}]}"#;
+    assert_eq!(read_pages(&[stuck, stuck]).0, "n=1 | has pages that never end, as at /o?page=2");
 }

@@ -90,7 +90,7 @@ pub fn shown(connector: &mut dyn Connector, source: &Source) -> String {
     }
 }
 
-fn cells(row: &Row) -> String {
+pub fn cells(row: &Row) -> String {
     let cells: Vec<String> = row.iter().map(|(name, text)| format!("{name}={text}")).collect();
     cells.join(" ")
 }

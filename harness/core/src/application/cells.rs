@@ -15,6 +15,28 @@ pub type Object<'a> = BTreeMap<String, &'a RawValue>;
 
 pub const BYTE_ORDER_MARK: &str = "\u{feff}";
 
+/// The fields beside the list of a response make one row, whose columns are nested in this one.
+pub const BESIDE: &str = "$";
+
+/// The names that APIs give to the number of all rows, in small letters and without `_`.
+const COUNTS: &[&str] = &["count", "totalcount", "totalelements", "totalitems", "totalresults"];
+
+/// Whether a row has the fields [beside](BESIDE) a list.
+pub fn is_beside(row: &Row) -> bool {
+    row.keys().any(|column| column.split('.').next() == Some(BESIDE))
+}
+
+/// Whether the name of a field beside a list says that it is the number of all rows.
+pub fn is_count(column: &str) -> bool {
+    let name = column.rsplit('.').next().unwrap_or_default();
+    COUNTS.contains(&name.to_lowercase().replace('_', "").as_str())
+}
+
+/// As [`is_count`], and also for `total`, which may as well be a sum of money.
+pub fn may_be_count(column: &str) -> bool {
+    is_count(column) || column.rsplit('.').next() == Some("total")
+}
+
 /// The row of one record: the fields of a JSON object, or else the whole text as `value`.
 pub fn from_text(bytes: &[u8]) -> Row {
     let text = text_of(bytes);

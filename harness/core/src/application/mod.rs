@@ -13,7 +13,7 @@ mod rows;
 mod run;
 
 pub use rows::{Row, View, counted};
-pub use run::{ApplicationPlan, Change, Goal, Observation, OutputLog, PlannedSend, Sent};
+pub use run::{ApplicationPlan, Change, Goal, Observation, OutputLog, PlannedSend, Reading, Sent};
 
 use crate::claims::Claims;
 use aftermath_units::Nanos;

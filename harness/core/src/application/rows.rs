@@ -1,5 +1,6 @@
 //! The rows of an output, and the part of them that is compared.
 
+use super::cells::{BESIDE, is_beside};
 use super::{Compare, Output};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
@@ -38,6 +39,9 @@ impl View {
 
     /// The columns that identify a row. In a multiset, that is all which are compared.
     pub fn key_of(&self, row: &Row) -> Row {
+        if is_beside(row) {
+            return Row::from([(BESIDE.to_string(), String::new())]);
+        }
         if self.compare == Compare::Multiset {
             return self.project(row);
         }

@@ -99,6 +99,16 @@ pub struct OutputLog {
     pub rows: Vec<Row>,
     /// Why the final read failed, if it did.
     pub error: Option<String>,
+    /// The omission of the last successful read.
+    pub omission: Option<String>,
+}
+
+/// All that can be read of an output at one time.
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+pub struct Reading {
+    pub rows: Vec<Row>,
+    /// Why these are not all of its rows. The text follows the output's name.
+    pub omission: Option<String>,
 }
 
 /// The rows that one read showed, and the read before it did not.

@@ -81,7 +81,10 @@ impl<'a> Client<'a> {
                 serde_json::to_string(&self.send(message, is_redelivery))?
             }
             Request::Poll { output } => serde_json::to_string(&self.poll(output)?)?,
-            Request::Read { output } => serde_json::to_string(&self.read(output)?)?,
+            Request::Read { output } => {
+                let source = &self.application.outputs[output].source;
+                serde_json::to_string(&self.outputs[output].read_whole(source)?)?
+            }
             Request::Holdings => serde_json::to_string(&self.holdings()?)?,
             Request::SkipSequences => serde_json::to_string(&self.skip_sequences()?)?,
         })

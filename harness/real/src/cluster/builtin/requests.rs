@@ -18,7 +18,7 @@ pub enum Request {
     /// Compares an output with the last read. The answer is `None` if nothing has changed, and
     /// otherwise the new rows, as [`NewRows`].
     Poll { output: usize },
-    /// The answer is all rows of an output.
+    /// The answer is the `Reading` of an output.
     Read { output: usize },
     /// The answer is the `Holdings` of all servers.
     Holdings,

@@ -4,7 +4,8 @@ use super::columns::stable_view;
 use super::references::{References, final_rows};
 use super::wording;
 use crate::plan::application::Variation;
-use aftermath_core::application::{Application, Goal, Output, OutputLog, View, counted};
+use aftermath_core::application::cells::{is_beside, is_count};
+use aftermath_core::application::{Application, Goal, Output, OutputLog, Row, View, counted};
 use aftermath_core::servers::Holdings;
 use aftermath_core::workload::{Recorded, WorkloadPlan};
 use aftermath_systems::protocol::{MILLISECOND, Nanos};
@@ -70,7 +71,10 @@ fn view_of(
 ) -> Result<View, String> {
     let written = View::of(output);
     let log = &plain.application.outputs[number];
-    if log.rows.is_empty() {
+    if let Some(omission) = log.omission.clone().or_else(|| uncounted_rows(&log.rows)) {
+        return Err(format!("{omission}; {}", wording::READ_ALL_PAGES));
+    }
+    if log.rows.iter().all(is_beside) {
         return Err(format!(
             "is empty even without faults, so no loss could be detected{}",
             why_idle(plain)
@@ -97,9 +101,20 @@ fn view_of(
 
 fn is_unchanged(view: &View, log: &OutputLog) -> bool {
     let initial = log.changes.first().filter(|change| change.at_ns == 0);
-    initial.is_some_and(|initial| {
-        counted(view.reduce(&initial.rows)) == counted(view.reduce(&log.rows))
-    })
+    // Polls do not show the fields beside a list.
+    let polled: Vec<Row> = log.rows.iter().filter(|row| !is_beside(row)).cloned().collect();
+    initial
+        .is_some_and(|initial| counted(view.reduce(&initial.rows)) == counted(view.reduce(&polled)))
+}
+
+/// Says so if a response counts more rows than it has.
+fn uncounted_rows(rows: &[Row]) -> Option<String> {
+    let listed = rows.len().checked_sub(1)?;
+    let mut counts = rows.last().filter(|row| is_beside(row))?.iter();
+    let (column, count) = counts.find(|(column, text)| {
+        is_count(column) && text.parse().is_ok_and(|count: usize| count > listed)
+    })?;
+    Some(format!("has {listed} rows, although its `{column}` is {count}"))
 }
 
 /// What may explain why the inputs of a run have led to nothing.

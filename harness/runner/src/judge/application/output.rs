@@ -96,7 +96,11 @@ pub fn judge(
 fn compare(comparison: &Comparison, view: &Result<View, String>) -> Result<Compared, String> {
     let name = &comparison.output.name;
     let view = view.as_ref().map_err(String::clone)?;
-    if let Some(why) = &comparison.run.application.outputs[comparison.number].error {
+    let log = &comparison.run.application.outputs[comparison.number];
+    if let Some(omission) = &log.omission {
+        return Err(format!("the output `{name}` {omission}; {}", wording::READ_ALL_PAGES));
+    }
+    if let Some(why) = &log.error {
         return Err(format!("the output `{name}` could not be read at the end: {why}"));
     }
     comparison.compare(view).map_err(|why| {

@@ -3,12 +3,20 @@
 use super::differences::{WrongRow, differing_columns};
 use crate::judge::history::shorten;
 use aftermath_core::application::Row;
+use aftermath_core::application::cells::is_beside;
 use aftermath_record::words::list;
+
+/// The advice for an output that shows only some of its pages.
+pub const READ_ALL_PAGES: &str =
+    "ask for all rows in its URL, as with `?limit=1000`, or read them with `sql` or a `command`";
 
 /// "n = 7", or "customer = ann, total = 12".
 pub fn row(row: &Row) -> String {
     if row.is_empty() {
         return "the last row".to_string();
+    }
+    if is_beside(row) {
+        return "the response as a whole".to_string();
     }
     let cells: Vec<String> =
         row.iter().map(|(column, text)| format!("{column} = {text}")).collect();

@@ -5,7 +5,7 @@ use super::progress::Progress;
 use crate::cluster::builtin::requests::{NewRows, Request};
 use crate::cluster::threads::in_parallel;
 use crate::error::{Error, Result};
-use aftermath_core::application::{Change, Row};
+use aftermath_core::application::{Change, Reading};
 use std::sync::atomic::Ordering;
 use std::thread::sleep;
 use std::time::Duration;
@@ -78,8 +78,8 @@ fn needs_times(progress: &Progress, output: usize) -> Result<bool> {
     }
     match &progress.plan.goals[output] {
         Some(goal) if has_probed => {
-            let rows = ask::<Vec<Row>>(run, reader(output), Request::Read { output })?;
-            Ok(!rows.is_ok_and(|rows| goal.is_met(&rows)))
+            let reading = ask::<Reading>(run, reader(output), Request::Read { output })?;
+            Ok(!reading.is_ok_and(|reading| goal.is_met(&reading.rows)))
         }
         goal => Ok(goal.is_some()),
     }
@@ -105,17 +105,18 @@ pub fn read_all(progress: &Progress) -> Result<()> {
 
 fn read(progress: &Progress, output: usize) -> Result<()> {
     let run = progress.run;
-    let rows = ask_patiently::<Vec<Row>>(run, reader(output), Request::Read { output })?;
+    let reading = ask_patiently::<Reading>(run, reader(output), Request::Read { output })?;
     if let Ok(Some(rows)) = poll(progress, output)? {
         add_change(progress, output, Change { at_ns: run.now_ns(), gap_ns: 0, rows });
     }
-    if let (Err(why), true) = (&rows, progress.plan.is_reference) {
+    if let (Err(why), true) = (&reading, progress.plan.is_reference) {
         return Err(unreadable(progress, output, why));
     }
     let log = &mut run.recorded.lock().application.outputs[output];
-    log.error = rows.as_ref().err().cloned();
-    if let Ok(rows) = rows {
+    log.error = reading.as_ref().err().cloned();
+    if let Ok(Reading { rows, omission }) = reading {
         log.rows = rows;
+        log.omission = omission;
     }
     Ok(())
 }
