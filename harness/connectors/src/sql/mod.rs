@@ -4,12 +4,14 @@
 //! |---|---|
 //! | `postgres`, `mysql`, `sqlite` | the connectors |
 //! | `postgres_wire`, `mysql_wire` | the protocols of the servers |
+//! | `postgres_dump` | makes the output of `pg_dump` into plain SQL |
 //! | `holdings` | the counts of rows that may be work |
 
 mod holdings;
 pub mod mysql;
 mod mysql_wire;
 pub mod postgres;
+mod postgres_dump;
 mod postgres_wire;
 pub mod sqlite;
 
@@ -33,7 +35,7 @@ trait Database {
     /// Runs the statements of a user's schema.
     fn apply(&mut self, schema: &str) -> io::Result<()> {
         let Err(error) = self.execute(schema) else { return Ok(()) };
-        Err(match hidden_cause(schema) {
+        Err(match hidden_cause(schema).or_else(|| missing_role(schema, &error)) {
             Some(cause) => io::Error::other(format!("{error}. {cause}")),
             None => error.into(),
         })
@@ -77,6 +79,13 @@ fn hidden_cause(schema: &str) -> Option<String> {
         };
         Some(format!("Line {number} of the schema has {what}"))
     })
+}
+
+/// The advice for a dump that names the roles of the server that it came from.
+fn missing_role(schema: &str, error: &SendError) -> Option<String> {
+    let names_roles = schema.contains(" OWNER TO ") || schema.contains("\nGRANT ");
+    (names_roles && error.to_string().starts_with("role "))
+        .then(|| "Make the dump with `pg_dump --no-owner --no-privileges`".to_string())
 }
 
 /// Whether an SQLSTATE blames the statement or its data, so that another attempt would fail too.

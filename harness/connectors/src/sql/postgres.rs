@@ -1,7 +1,7 @@
 //! The connector of PostgreSQL.
 
 use super::holdings::{Dialect, holdings};
-use super::{Database, Table, postgres_wire};
+use super::{Database, Table, postgres_dump, postgres_wire};
 use crate::connector::{Connector, Context, SendError, cannot_show, cannot_take};
 use crate::session::Session;
 use aftermath_core::application::{Destination, Message, Row, Source};
@@ -58,7 +58,7 @@ impl Connector for Postgres {
 
     fn set_up(&mut self) -> io::Result<()> {
         if let Some(schema) = self.session.server.schema.clone() {
-            self.apply(&without_restrictions(&schema))?;
+            self.apply(&postgres_dump::as_sql(&schema))?;
             // A dump changes settings of its session, such as the search path.
             self.session.detach();
         }
@@ -88,14 +88,4 @@ impl Connector for Postgres {
         self.execute(SKIP_SEQUENCES)?;
         Ok(())
     }
-}
-
-/// `pg_dump` puts each dump between `\restrict KEY` and `\unrestrict KEY`, which only concern psql.
-/// Their lines become empty, so that the others keep their numbers.
-fn without_restrictions(schema: &str) -> String {
-    let lines = schema.split('\n').map(|line| match line.split_once(' ') {
-        Some(("\\restrict" | "\\unrestrict", _)) => "",
-        _ => line,
-    });
-    lines.collect::<Vec<_>>().join("\n")
 }

@@ -20,7 +20,15 @@ fn postgres() {
 
 fn check_saved_schemas(running: &Running) {
     running.set_up("\\restrict aB3\nselect 1;\n\\unrestrict aB3\n").unwrap();
+    let dump = "create table dumped (id int generated always as identity, note text);\n\
+        COPY public.dumped (id, note) FROM stdin;\r\n1\tit's\\ta\\\\v\r\n2\t\\N\n\\.\n\
+        COPY public.dumped (id, note) FROM stdin;\n\\.\n";
+    assert_has(running.set_up(&format!("{dump}selec 1")).unwrap_err(), "on line 8");
+    running.set_up(dump).unwrap();
+    let rows = select(&mut *running.connect(|_| {}), "select * from dumped order by id");
+    assert_eq!(rows, "id=1 note=it's\ta\\v | id=2");
     for (schema, cause) in [
+        ("ALTER TABLE dumped OWNER TO shop;", "`pg_dump --no-owner"),
         ("\\restrict aB3\n\\connect app\n", "Line 2 of the schema has a backslash command"),
         ("select 1;\nselect\u{a0}2", "Line 2 of the schema has a no-break space"),
     ] {
