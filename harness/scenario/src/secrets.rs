@@ -75,6 +75,16 @@ const SECRET_KEYS: &[&str] = &[
     "webhook",
 ];
 
+/// The words before a `KEY` that is no secret, whatever its value looks like.
+const PLAIN_KEYS: &[&str] =
+    &["cache", "idempotency", "lock", "partition", "public", "queue", "routing", "stream"];
+
+/// The starts of the keys that well-known providers issue.
+const CREDENTIAL_STARTS: &[&str] = &["AIza", "AKIA", "SG.", "ghp_", "rk_", "sk-", "sk_", "xox"];
+
+/// Any other key is taken for a credential if it has digits, letters and at least this length.
+const CREDENTIAL_LENGTH_MIN: usize = 20;
+
 /// The last words of names that say something about a secret, as in `TOKEN_TTL`.
 const ABOUT_SECRETS: &[&str] = &[
     "bucket",
@@ -221,7 +231,8 @@ impl Secrets {
         self.add_within(value);
     }
 
-    /// Adds the passwords of the URLs in a text, and the values of its words such as `password=…`.
+    /// Adds the passwords of the URLs in a text, and the values of its words such as `password=…`
+    /// and `"password": "…"`.
     fn add_within(&mut self, text: &str) {
         for password in url_passwords(text) {
             self.add(&text[password]);
@@ -237,6 +248,16 @@ impl Secrets {
             };
             let literal = value.filter(|value| !value.starts_with(['$', '`', '{']));
             if let Some(value) = literal.filter(|value| is_secret(name, value)) {
+                self.add(value);
+            }
+        }
+        let parts: Vec<&str> = text.split('"').map(|part| part.trim_end_matches('\\')).collect();
+        for window in parts.windows(3) {
+            if let [name, separator, value] = *window
+                && separator.trim() == ":"
+                && !value.starts_with(['$', '`', '{'])
+                && is_secret(name, value)
+            {
                 self.add(value);
             }
         }
@@ -285,7 +306,21 @@ fn scripts(spec: &ClusterSpec) -> Vec<&String> {
 }
 
 fn is_secret(name: &str, value: &str) -> bool {
-    is_secret_name(name) && !NO_SECRETS.contains(&value.to_lowercase().as_str())
+    (is_secret_name(name) || is_credential(name, value))
+        && !NO_SECRETS.contains(&value.to_lowercase().as_str())
+}
+
+/// Whether a value under a name such as `OPENAI_KEY` looks like the key of an account. The name
+/// alone does not tell that from a key in Redis.
+fn is_credential(name: &str, value: &str) -> bool {
+    let name = name.to_lowercase();
+    let Some(kind) = name.strip_suffix("key") else { return false };
+    let is_random = value.len() >= CREDENTIAL_LENGTH_MIN
+        && value.contains(|c: char| c.is_ascii_digit())
+        && value.contains(|c: char| c.is_ascii_alphabetic())
+        && !value.contains([' ', ':']);
+    !PLAIN_KEYS.iter().any(|word| kind.contains(word))
+        && (is_random || CREDENTIAL_STARTS.iter().any(|start| value.starts_with(start)))
 }
 
 fn is_secret_name(name: &str) -> bool {
@@ -301,7 +336,8 @@ fn is_secret_name(name: &str) -> bool {
     }
 }
 
-/// The bytes of the password in each `scheme://user:password@host` of a text.
+/// The bytes of the secret in each `scheme://user:password@host`, `https://token@host` and
+/// `user:password@tcp(host)` of a text, in their order.
 fn url_passwords(text: &str) -> Vec<Range<usize>> {
     let mut passwords = Vec::new();
     for (scheme_end, separator) in text.match_indices("://") {
@@ -309,7 +345,13 @@ fn url_passwords(text: &str) -> Vec<Range<usize>> {
         let mut parts = text[start..].split(|c: char| c.is_whitespace() || "/\"'<>`".contains(c));
         let authority = parts.next().unwrap_or_default();
         let Some((credentials, _)) = authority.rsplit_once('@') else { continue };
-        let Some((user, password)) = credentials.split_once(':') else { continue };
+        let Some((user, password)) = credentials.split_once(':') else {
+            let is_http = ["http", "https"].iter().any(|it| text[..scheme_end].ends_with(it));
+            if is_http && !credentials.is_empty() && !credentials.contains(['$', '?', '#']) {
+                passwords.push(start..start + credentials.len());
+            }
+            continue;
+        };
         // A script may name a variable here, and a query may have an address after a port.
         let is_query =
             password.split_once('?').is_some_and(|(port, _)| port.parse::<u16>().is_ok());
@@ -317,5 +359,15 @@ fn url_passwords(text: &str) -> Vec<Range<usize>> {
             passwords.push(start + user.len() + 1..start + credentials.len());
         }
     }
+    // Go's driver for MySQL has no scheme.
+    for (end, _) in text.match_indices("@tcp(") {
+        let mut words = text[..end].rsplit(|c: char| c.is_whitespace() || "\"'=/".contains(c));
+        let password = words.next().and_then(|word| word.split_once(':')).map(|(_, it)| it);
+        if let Some(password) = password.filter(|it| !it.is_empty() && !it.starts_with('$')) {
+            passwords.push(end - password.len()..end);
+        }
+    }
+    passwords.sort_by_key(|password| password.start);
+    passwords.dedup_by(|later, earlier| later.start < earlier.end);
     passwords
 }

@@ -54,6 +54,27 @@ fn a_name_decides_whether_its_value_is_secret() {
 }
 
 #[test]
+fn a_secret_is_also_known_by_its_form() {
+    for (name, value, masked) in [
+        ("OPENAI_KEY", "sk-hush", "***"),
+        ("MAPS_KEY", "hush0hush1hush2hush3", "***"),
+        ("SENTRY_DSN", "https://hush@sentry.example/1", "https://***@sentry.example/1"),
+        ("MYSQL_DSN", "app:hush@tcp(db:3306)/shop", "app:***@tcp(db:3306)/shop"),
+        ("CONFIG", r#"{"n": "1", "password": "hush-json"}"#, r#"{"n": "1", "password": "***"}"#),
+    ] {
+        assert_eq!(Secrets::mask_setting(&format!("vars.{name}"), value), masked);
+        assert_eq!(Secrets::mask_setting(&format!("vars.{name}"), masked), masked);
+    }
+    for (name, value) in [
+        ("ORDERS_KEY", "shop:orders:2027:pending"),
+        ("IDEMPOTENCY_KEY", "0f8fad5b-d9cb-469f-a165-70867728950e"),
+        ("DATABASE_URL", "postgres://app@db/app"),
+    ] {
+        assert_eq!(Secrets::mask_setting(&format!("vars.{name}"), value), value);
+    }
+}
+
+#[test]
 fn the_setting_of_a_record_shows_no_secret() {
     let setting = service_setting(&good(read(WITH_SECRETS)).services[0], Path::new("."));
     assert!(!format!("{setting:?}").contains("hush"), "{setting:?}");

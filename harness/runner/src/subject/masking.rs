@@ -13,6 +13,10 @@ pub fn mask_record(secrets: &Secrets, record: &mut Record) {
     mask_texts(secrets, &mut record.schedule);
     for fault in &mut record.faults {
         mask_texts(secrets, &mut fault.met);
+        mask_texts(secrets, &mut fault.point);
+    }
+    for fault in &mut record.unreached {
+        mask_texts(secrets, &mut fault.point);
     }
     if let Some(history) = &mut record.history {
         mask_texts(secrets, &mut history.notes);
