@@ -221,7 +221,7 @@ fn make_run(
     subject.preflight(id).map_err(wrong)?;
     let real = RealRuns::in_folder(&args.out);
     let folder = real.folder(subject, id);
-    let _out = folder.as_ref().map(|_| Folder::of_report(&args.out)).transpose()?;
+    let _out = folder.as_ref().map(|_| Folder::of_replay(&args.out)).transpose()?;
     let run = real.run(subject, id);
     check_real_runs(&real)?;
     Ok(MadeRun { run: run.expect("a run is missing only after an error"), folder })

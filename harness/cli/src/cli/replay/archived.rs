@@ -52,7 +52,7 @@ pub fn replay(args: &ReplayArgs, registry: &Registry, version: &str) -> Result<E
     reject_choices(args)?;
     let archive = &args.run.scenario;
     let in_archive = |why: String| wrong(harmless(&format!("{}: {why}", archive.display())));
-    let _out = Folder::of_report(&args.out)?;
+    let _out = Folder::of_replay(&args.out)?;
     let folder = if archive.is_dir() {
         archive.clone()
     } else {

@@ -50,7 +50,7 @@ impl Sweeper for StrategySweeper<'_> {
 
     fn make_folders(&self) -> Result<Vec<Folder>, UsageError> {
         let out = &self.request.args.out;
-        Ok(vec![Folder::make(&out.join("points"))?, Folder::make(out)?])
+        Ok(vec![Folder::make(&out.join("points"))?, Folder::make(out)?.locked(out)?])
     }
 
     fn progress_bar(&self) -> ProgressBar {
