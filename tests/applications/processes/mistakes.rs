@@ -59,3 +59,15 @@ fn a_call_to_a_host_outside_the_scenario() {
     let phrases = ["shop1", "gaierror"];
     assert_error("shop.py", "\"bank\"", "\"bank.invalid\"", &phrases);
 }
+
+#[test]
+#[ignore = "gate"]
+fn an_application_that_logs_without_a_pause() {
+    let flood = "import os\nwhile True: os.write(2, b'cannot connect\\n' * 50)\nimport json";
+    assert_error(
+        "shop.py",
+        "import json",
+        flood,
+        &["shop1 logs without a pause", "cannot connect"],
+    );
+}

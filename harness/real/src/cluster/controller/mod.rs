@@ -9,12 +9,14 @@
 //! |---|---|
 //! | `build` | creates the files, the network, the nodes and the clients |
 //! | `supervisor` | the thread that notices exits and restarts nodes |
+//! | `floods` | its check for a program that logs without a pause |
 //! | `fence` | the thread that powers a node off at another node's request |
 //! | `collect` | puts the result together |
 
 mod build;
 mod collect;
 pub mod fence;
+mod floods;
 mod supervisor;
 
 use super::faults::{Family, nodes_with_copies};

@@ -1,5 +1,6 @@
 //! Notices nodes that exit by themselves, and restarts those whose role has `restart`.
 
+use super::floods::Floods;
 use crate::cluster::host::protocol::{End, Exit};
 use crate::cluster::node::{FAILURES_MAX, Node};
 use crate::cluster::run::Run;
@@ -17,7 +18,9 @@ const SLOWEST_PERIOD: Duration = Duration::from_secs(1);
 
 pub fn supervise(run: &Run) -> ! {
     let slow_period = slow_period(run);
+    let mut floods = Floods::new(run);
     loop {
+        floods.watch(run);
         for node in &run.nodes {
             match node.supervise() {
                 Ok(Some((end, cause))) => report(run, node, &end, cause),

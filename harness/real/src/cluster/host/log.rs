@@ -28,6 +28,8 @@ struct Text {
     head: Vec<u8>,
     omitted: usize,
     tail: VecDeque<u8>,
+    /// The number of lines, the omitted ones included.
+    lines: usize,
     /// When the bytes from each offset on were written.
     times: BTreeMap<usize, Instant>,
 }
@@ -42,6 +44,7 @@ impl Log {
         let mut text = self.0.lock();
         let offset = text.head.len() + text.omitted + text.tail.len();
         text.times.insert(offset, Instant::now());
+        text.lines += bytes.iter().filter(|byte| **byte == b'\n').count();
         let (head, tail) = bytes.split_at(bytes.len().min(KEPT_BYTES - text.head.len()));
         text.head.extend(head);
         text.tail.extend(tail);
@@ -52,6 +55,11 @@ impl Log {
         while let Some((&unused, _)) = text.times.range(gap.clone()).nth_back(1) {
             text.times.remove(&unused);
         }
+    }
+
+    /// The number of lines that have been written.
+    pub fn line_count(&self) -> usize {
+        self.0.lock().lines
     }
 
     /// Each line with the time at which it was begun.
