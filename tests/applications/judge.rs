@@ -1,26 +1,14 @@
 //! The verdicts on modelled applications, whose right results follow from the inputs that they
 //! have applied.
 
+use super::cases::*;
 use super::model::{Applied, MS, Model, Rows, World, harm, output, row};
-use aftermath_core::application::{Change, Row, Sent, counted};
+use aftermath_core::application::{Change, Row, counted};
 use aftermath_core::workload::Recorded;
-use aftermath_record::record::{Record, Status, Time};
+use aftermath_record::record::{Status, Time};
 use aftermath_runner::plan::application::Variation;
 use proptest::prelude::*;
-use std::collections::{BTreeMap, BTreeSet};
-
-const ALL: [u64; 6] = [1, 2, 3, 4, 5, 6];
-const LOSES_3: [u64; 5] = [1, 2, 4, 5, 6];
-const REPEATS_3: [u64; 7] = [1, 2, 3, 3, 4, 5, 6];
-const REORDERS_3: [u64; 6] = [1, 2, 4, 5, 3, 6];
-
-fn inserts(world: &World) -> Vec<Row> {
-    world.applied.iter().map(|input| row([("n", input.n)])).collect()
-}
-
-fn inserts_once(world: &World) -> Vec<Row> {
-    inserts(world).into_iter().collect::<BTreeSet<Row>>().into_iter().collect()
-}
+use std::collections::BTreeMap;
 
 /// One update for each input, with the sum of the odd or the even inputs so far.
 fn running_sums(world: &World) -> Vec<Row> {
@@ -47,27 +35,6 @@ fn with_volatile_columns(world: &World) -> Vec<Row> {
         ])
     };
     numbered.map(cells).collect()
-}
-
-fn assert_inconclusive(record: &Record, reason: &str) {
-    assert_eq!(record.status, Status::Inconclusive, "{:?}", record.reasons);
-    assert!(record.reasons.iter().any(|said| said.contains(reason)), "{:?}", record.reasons);
-}
-
-fn assert_held(record: &Record) {
-    assert_eq!(record.status, Status::Held, "{:?}", record.reasons);
-}
-
-fn assert_broken(record: &Record, rows: [u64; 4]) {
-    assert_eq!((record.status, harm(record)), (Status::Broken, rows), "{:?}", record.reasons);
-}
-
-fn unknown_once(message: usize) -> impl FnOnce(&mut Recorded) {
-    move |run| run.application.sent[message].unknown = 1
-}
-
-fn given_up(unknown: u32) -> Sent {
-    Sent { unknown, error: Some("reset".to_string()), ..Sent::default() }
 }
 
 #[test]
@@ -114,7 +81,7 @@ fn only_the_last_value_of_a_sum_counts() {
 
 #[test]
 fn columns_that_differ_without_faults_are_left_out_and_named() {
-    for keys in ["", "key = ['n']"] {
+    for keys in ["", "key = ['n']", "key = ['id']"] {
         let model = Model::new(keys, with_volatile_columns);
         let held = model.judge(&REORDERS_3);
         assert_held(&held);
@@ -195,7 +162,8 @@ fn an_output_that_cannot_show_a_loss_is_inconclusive_and_says_what_to_write() {
     let judged = |keys, rows| Model::new(keys, rows).judge(&ALL);
     assert_inconclusive(&judged("", |_| Vec::new()), "is empty even without faults");
     assert_inconclusive(&judged("", |_| vec![row([("count", 0)])]), "the same before and after");
-    assert_inconclusive(&judged("key = ['id']", with_volatile_columns), "a `key` that comes from");
+    let only_generated = "key = ['id']\nignore = ['n']";
+    assert_inconclusive(&judged(only_generated, with_volatile_columns), "a `key` that comes from");
     assert_inconclusive(&judged("key = ['m']", inserts), "no column `m`");
     assert_inconclusive(&judged("key = ['parity']", running_sums), "compare = \"last\"");
     assert_inconclusive(
@@ -230,7 +198,7 @@ fn rows_that_depend_on_order_accuse_only_an_application_that_claims_order() {
 #[test]
 fn an_input_that_was_not_acknowledged_may_appear_or_not() {
     for (keys, rows) in [("", inserts as Rows), (LAST_SUM, running_sums)] {
-        let model = Model::new(keys, rows);
+        let model = Model::of_outputs("resend = false", &[("rows", keys, rows)]);
         let judged = |applied: &[u64], unknown| {
             model.judge_changed(applied, |run| run.application.sent[2] = given_up(unknown)).status
         };
@@ -270,14 +238,14 @@ fn half_of_an_unacknowledged_input_is_no_pass() {
         run.application.sent[2] = given_up(1);
         run.application.outputs[0].rows.remove(5);
     };
-    let partial = Model::new("", two_lines).judge_changed(&ALL, first_line_only);
-    assert_inconclusive(&partial, "`end_to_end = true`");
-    let end_to_end = Model::new("end_to_end = true", two_lines);
-    assert_broken(&end_to_end.judge_changed(&ALL, first_line_only), [1, 0, 0, 0]);
+    for keys in ["", "end_to_end = true"] {
+        let partial = Model::new(keys, two_lines).judge_changed(&ALL, first_line_only);
+        assert_broken(&partial, [1, 0, 0, 0]);
+    }
 }
 
 #[test]
-fn a_resend_explains_a_duplicate_of_some_of_its_rows() {
+fn a_resend_does_not_explain_a_duplicate_of_only_some_of_its_rows() {
     let two_lines: Rows = |world| {
         let lines = |input: &Applied| [1, 2].map(|line| row([("n", input.n), ("line", line)]));
         world.applied.iter().flat_map(lines).collect()
@@ -286,8 +254,7 @@ fn a_resend_explains_a_duplicate_of_some_of_its_rows() {
         run.application.sent[2].unknown = 30;
         run.application.outputs[0].rows.remove(5);
     });
-    assert_held(&record);
-    assert_eq!(output(&record).from_resends, 1);
+    assert_broken(&record, [0, 1, 0, 0]);
 }
 
 #[test]

@@ -1,6 +1,9 @@
 //! Applications: scenarios with inputs and outputs, which are judged by their reference runs.
 
+mod cases;
+mod generated_values;
 mod judge;
 mod model;
 #[cfg(all(feature = "real", target_os = "linux", target_arch = "x86_64"))]
 mod processes;
+mod together;

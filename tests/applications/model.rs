@@ -26,10 +26,6 @@ pub const MS: u64 = 1_000_000;
 const SCENARIO: &str = "
 nodes = [{ role = 'worker', start = 'work' }]
 fault = [{ process-crash = { node = 'worker1' }, at = '250ms', for = '1s' }]
-inputs.orders = { command = 'send', count = 6 }
-[outputs.rows]
-command = 'read'
-every = '50ms'
 ";
 
 /// One input that the application has applied.
@@ -68,7 +64,8 @@ impl Hosts for Unused {
 
 pub struct Model {
     scenario: Scenario,
-    rows: Rows,
+    /// For each output.
+    rows: Vec<Rows>,
     /// The reference runs that the judge has asked for, beyond the two main ones.
     pub asked: RefCell<Vec<Variation>>,
 }
@@ -76,9 +73,21 @@ pub struct Model {
 impl Model {
     /// `keys` are the further keys of the one output.
     pub fn new(keys: &str, rows: Rows) -> Model {
+        Model::of_outputs("", &[("rows", keys, rows)])
+    }
+
+    /// `input_keys` are the further keys of the input. Each output has a name and further keys, and
+    /// they are in the order of their names.
+    pub fn of_outputs(input_keys: &str, outputs: &[(&str, &str, Rows)]) -> Model {
+        let mut text =
+            format!("{SCENARIO}[inputs.orders]\ncommand = 'send'\ncount = 6\n{input_keys}\n");
+        for (name, keys, _) in outputs {
+            text += &format!("[outputs.{name}]\ncommand = 'read'\nevery = '50ms'\n{keys}\n");
+        }
         let registry = Registry::built_in().with_clusters(|_| Arc::new(Unused));
-        let scenario = parse(&format!("{SCENARIO}{keys}"), "test.toml", Path::new("."), &registry);
+        let scenario = parse(&text, "test.toml", Path::new("."), &registry);
         let scenario = scenario.unwrap_or_else(|errors| panic!("{errors}"));
+        let rows = outputs.iter().map(|(_, _, rows)| *rows).collect();
         Model { scenario, rows, asked: RefCell::default() }
     }
 
@@ -140,25 +149,13 @@ impl Model {
         let own = plan.application.as_ref().unwrap();
         let length_ms = (probe_ms + 130_000).max(own.min_length_ns / MS);
         let first_serial = if own.skips_sequences { 1_001 } else { 1 };
-        let mut log = OutputLog::default();
-        for count in 0..=applied.len() {
-            let world =
-                World { applied: &applied[..count], seed: plan.seed, first_serial, length_ms };
-            let rows = (self.rows)(&world);
-            let new: Vec<Row> =
-                rows.iter().filter(|row| !log.rows.contains(row)).cloned().collect();
-            if !new.is_empty() {
-                let at_ns = applied[..count].last().map_or(0, |input| input.at_ms * MS);
-                log.changes.push(Change { at_ns, gap_ns: 50 * MS, rows: new });
-            }
-            log.rows = rows;
-        }
+        let world = World { applied, seed: plan.seed, first_serial, length_ms };
         let times_ns = own.sends.iter().map(|send| send.due_ns).chain([probe_ms * MS]);
         let history: Vec<Operation> = times_ns.map(acknowledged).collect();
         let sent = history.iter().map(|input| Some(input.completed_ns));
         let application = Observation {
             sent: sent.map(|acknowledged_ns| Sent { acknowledged_ns, ..Sent::default() }).collect(),
-            outputs: vec![log],
+            outputs: self.rows.iter().map(|rows| log_of(*rows, &world)).collect(),
             probe_ns: Some(probe_ms * MS),
             quiet_for_ns: Some(130_000 * MS),
             ..Observation::default()
@@ -172,6 +169,22 @@ impl Model {
             ..Recorded::default()
         }
     }
+}
+
+/// The output as it is after each input.
+fn log_of(rows_of: Rows, world: &World) -> OutputLog {
+    let mut log = OutputLog::default();
+    for count in 0..=world.applied.len() {
+        let applied = &world.applied[..count];
+        let rows = rows_of(&World { applied, ..*world });
+        let new: Vec<Row> = rows.iter().filter(|row| !log.rows.contains(row)).cloned().collect();
+        if !new.is_empty() {
+            let at_ns = applied.last().map_or(0, |input| input.at_ms * MS);
+            log.changes.push(Change { at_ns, gap_ns: 50 * MS, rows: new });
+        }
+        log.rows = rows;
+    }
+    log
 }
 
 fn acknowledged(at_ns: u64) -> Operation {

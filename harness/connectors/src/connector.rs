@@ -24,13 +24,18 @@ pub enum SendError {
     NotDelivered(String),
     /// The other side refused the message itself, and would do so again: an HTTP status of 400.
     Rejected(String),
+    /// The other side refused the message in its present state, which may pass: an HTTP status of 409.
+    Conflict(String),
     /// It may have taken effect: a timeout, a broken connection, or an HTTP status of 500.
     Unknown(String),
 }
 
 impl fmt::Display for SendError {
     fn fmt(&self, formatter: &mut fmt::Formatter) -> fmt::Result {
-        let (Self::NotDelivered(text) | Self::Rejected(text) | Self::Unknown(text)) = self;
+        let (Self::NotDelivered(text)
+        | Self::Rejected(text)
+        | Self::Conflict(text)
+        | Self::Unknown(text)) = self;
         formatter.write_str(text)
     }
 }
@@ -98,9 +103,22 @@ pub trait Connector {
         Ok(Holdings::default())
     }
 
-    /// Moves each sequence ahead by at least a thousand, so that the columns which come from one
-    /// differ from those of another run.
-    fn skip_sequences(&mut self) -> io::Result<()> {
+    /// Moves each sequence ahead by the next of these numbers of steps, so that the columns which come
+    /// from it differ from those of another run, and from those of every other sequence.
+    fn skip_sequences(&mut self, _skips: &mut Skips) -> io::Result<()> {
         Ok(())
+    }
+}
+
+/// The steps that one sequence after the other skips: 1,000, 2,000 and so on.
+#[derive(Default)]
+pub struct Skips(u64);
+
+impl Skips {
+    const STEP: u64 = 1_000;
+
+    pub fn next_steps(&mut self) -> u64 {
+        self.0 += Skips::STEP;
+        self.0
     }
 }

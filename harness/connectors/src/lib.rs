@@ -32,7 +32,7 @@ mod rows;
 mod session;
 mod sql;
 
-pub use connector::{Connector, Context, SendError};
+pub use connector::{Connector, Context, SendError, Skips};
 pub use http::stand_in::serve_stand_in;
 
 use aftermath_core::application::{Destination, Input, Output, Source};

@@ -165,6 +165,9 @@ pub struct OutputTable {
     pub end_to_end: bool,
     /// Whether rows that depend on the order of the inputs must also match the reference run.
     pub ordered: bool,
+    /// Whether an input with an unknown outcome may take effect here and not in the other outputs, as
+    /// in a log of attempts. Its generated values need not match theirs either.
+    pub independent: bool,
     /// The tables of the `sqlite` file whose rows do not count as pending work. `*` matches any
     /// text.
     pub not_pending: Vec<String>,

@@ -218,7 +218,7 @@ fn unmeasured_times(line: &Line, rows: &[Row]) -> Option<String> {
     })
 }
 
-/// The notes on the work that servers still held, and on inputs whose rows are not owed.
+/// The notes on the work that servers still held, on unacknowledged inputs, and on remedies.
 fn notes_of_case(row: &Row) -> Vec<String> {
     let Some(runs) = row.application() else { return Vec::new() };
     let mut notes = Vec::new();
@@ -230,10 +230,8 @@ fn notes_of_case(row: &Row) -> Vec<String> {
     }
     if runs.runs_with_unacknowledged > 0 {
         let count = plural(runs.runs_with_unacknowledged, "run");
-        notes.push(format!(
-            "in {count}, some inputs were never acknowledged, so no rows are \
-         expected for them"
-        ));
+        notes.push(format!("in {count}, some inputs were never acknowledged"));
     }
+    notes.extend(runs.remedies.iter().cloned());
     notes
 }

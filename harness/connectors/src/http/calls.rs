@@ -1,21 +1,28 @@
 //! The file in which the stand-in keeps the calls that had an effect, and outputs that are read from
 //! it. The file has one call on each line, as JSON.
 
-use crate::connector::{Connector, Context, cannot_show};
+use crate::connector::{Connector, Context, Skips, cannot_show};
 use crate::{files, net, pattern, rows};
+use aftermath_core::application::cells::CALL_NUMBER;
 use aftermath_core::application::{Row, Source};
 use aftermath_core::servers::Server;
 use percent_encoding::percent_decode;
 use serde::{Deserialize, Serialize};
 use std::fs::{self, File};
-use std::io::{self, Write};
+use std::io::{self, Read, Write};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 const FILE_NAME: &str = "calls.jsonl";
 
+/// The method of the request that makes the stand-in skip the count in its path.
+pub const SKIP_METHOD: &str = "AFTERMATH-SKIP";
+
 #[derive(Serialize, Deserialize)]
 pub struct Call {
+    /// The numbers that the stand-in had skipped when it numbered this call.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub skipped: Option<u64>,
     pub method: String,
     /// The path with its query.
     pub target: String,
@@ -38,9 +45,11 @@ impl Call {
             || pattern::matches(wanted, target)
     }
 
-    fn row(&self) -> Row {
+    /// `place` is its place in the file, from 1.
+    fn row(&self, place: u64) -> Row {
+        let number = place + self.skipped.unwrap_or(0);
         let (path, query) = self.path_and_query();
-        let mut row = Row::new();
+        let mut row = Row::from([(CALL_NUMBER.to_string(), number.to_string())]);
         rows::add_column(&mut row, "method", self.method.clone());
         rows::add_column(&mut row, "path", path.to_string());
         add_form(&mut row, query);
@@ -129,12 +138,20 @@ impl Connector for Calls {
         net::connect(&self.host, self.port, self.timeout).map(drop)
     }
 
+    fn skip_sequences(&mut self, skips: &mut Skips) -> io::Result<()> {
+        let mut stream = net::connect(&self.host, self.port, self.timeout)?;
+        let request = format!("{SKIP_METHOD} /{} HTTP/1.0\r\n\r\n", skips.next_steps());
+        stream.write_all(request.as_bytes())?;
+        stream.read_to_end(&mut Vec::new()).map(drop)
+    }
+
     fn read(&mut self, source: &Source) -> io::Result<Vec<Row>> {
         let Source::Calls(wanted) = source else {
             return Err(cannot_show(source));
         };
         let calls = fs::read(&self.path).and_then(|bytes| parse(whole_lines(&bytes)));
         let calls = calls.map_err(|error| files::unreadable(&self.path, error))?;
-        Ok(calls.iter().filter(|call| call.matches(wanted)).map(Call::row).collect())
+        let matching = calls.iter().zip(1..).filter(|(call, _)| call.matches(wanted));
+        Ok(matching.map(|(call, place)| call.row(place)).collect())
     }
 }

@@ -105,6 +105,7 @@ impl Connector for Client {
                 307 | 308 => Err(SendError::NotDelivered(response.describe())),
                 200..400 => Ok(()),
                 408 | 425 | 429 => Err(SendError::Unknown(response.describe())),
+                409 | 423 => Err(SendError::Conflict(response.describe())),
                 400..500 => Err(SendError::Rejected(response.describe())),
                 _ => Err(SendError::Unknown(response.describe())),
             }

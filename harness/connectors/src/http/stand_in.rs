@@ -3,7 +3,7 @@
 //! A call takes effect when it is stored, which is before its reply. So an application that crashes
 //! or loses the reply cannot know whether it has been charged, as with the real API.
 
-use super::calls::{Call, CallLog};
+use super::calls::{Call, CallLog, SKIP_METHOD};
 use super::wire::{self, Headers};
 use crate::rows;
 use aftermath_core::servers::StandIn;
@@ -54,6 +54,9 @@ struct Ledger {
     /// It is `None` after a write has failed, since that may have left half a line.
     log: Option<CallLog>,
     count: u64,
+    /// What is added to the count to number a call. Only a run without faults skips, so a restart
+    /// need not restore it.
+    skipped: Option<u64>,
     /// The number of the call that first had each idempotency key.
     numbers: BTreeMap<String, u64>,
 }
@@ -67,29 +70,39 @@ struct Receipt {
 impl Ledger {
     fn open(folder: &Path) -> io::Result<Ledger> {
         let (log, calls) = CallLog::open(folder)?;
-        let mut ledger = Ledger { log: Some(log), count: 0, numbers: BTreeMap::new() };
+        let mut ledger =
+            Ledger { log: Some(log), count: 0, skipped: None, numbers: BTreeMap::new() };
         for call in &calls {
             ledger.remember(call);
         }
         Ok(ledger)
     }
 
-    fn enter(&mut self, call: &Call) -> io::Result<Receipt> {
+    fn enter(&mut self, call: &mut Call) -> io::Result<Receipt> {
+        if call.method == SKIP_METHOD {
+            self.skipped = call.target.trim_start_matches('/').parse().ok();
+            return Ok(Receipt { number: self.last_number(), had_effect: false });
+        }
         if let Some(number) = call.idempotency_key.as_ref().and_then(|key| self.numbers.get(key)) {
             return Ok(Receipt { number: *number, had_effect: false });
         }
         let mut log = self.log.take().ok_or_else(|| io::Error::other("a write has failed"))?;
+        call.skipped = self.skipped;
         log.append(call)?;
         self.log = Some(log);
         self.remember(call);
-        Ok(Receipt { number: self.count, had_effect: true })
+        Ok(Receipt { number: self.last_number(), had_effect: true })
     }
 
     fn remember(&mut self, call: &Call) {
         self.count += 1;
         if let Some(key) = &call.idempotency_key {
-            self.numbers.insert(key.clone(), self.count);
+            self.numbers.insert(key.clone(), self.last_number());
         }
+    }
+
+    fn last_number(&self) -> u64 {
+        self.count + self.skipped.unwrap_or(0)
     }
 }
 
@@ -115,9 +128,9 @@ impl Service {
     fn converse(&self, stream: TcpStream) -> io::Result<()> {
         let mut connection = BufReader::new(stream);
         loop {
-            let request = self.read_request(&mut connection)?;
+            let mut request = self.read_request(&mut connection)?;
             let entered =
-                self.ledger.lock().expect("the ledger does not panic").enter(&request.call);
+                self.ledger.lock().expect("the ledger does not panic").enter(&mut request.call);
             let receipt = match entered {
                 Ok(receipt) => receipt,
                 Err(error) => {
@@ -148,6 +161,7 @@ impl Service {
         let body = wire::read_body(connection, &headers)?.unwrap_or_default();
         let key = self.settings.idempotency_header.as_ref().and_then(|name| headers.get(name));
         let call = Call {
+            skipped: None,
             method: method.to_string(),
             target: target.to_string(),
             idempotency_key: key.filter(|key| !key.is_empty()).map(String::from),

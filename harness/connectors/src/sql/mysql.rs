@@ -2,7 +2,7 @@
 
 use super::holdings::{Dialect, holdings};
 use super::{Database, Table, mysql_wire, quoted};
-use crate::connector::{Connector, Context, SendError, cannot_show, cannot_take};
+use crate::connector::{Connector, Context, SendError, Skips, cannot_show, cannot_take};
 use crate::session::Session;
 use aftermath_core::application::{Destination, Message, Row, Source};
 use aftermath_core::servers::{Holdings, Server};
@@ -35,9 +35,6 @@ const COUNTERS: &str = "
 const SEQUENCES: &str = "
     select table_schema, table_name from information_schema.tables where table_type = 'SEQUENCE'";
 
-/// The steps that a counter skips, if it has room for twice as many.
-const SKIPPED: i128 = 1000;
-
 pub struct Mysql {
     session: Session,
 }
@@ -53,10 +50,10 @@ impl Mysql {
         }
     }
 
-    fn skip_auto_increments(&mut self) -> io::Result<()> {
+    fn skip_auto_increments(&mut self, skips: &mut Skips) -> io::Result<()> {
         for [schema, table, column, column_type, next] in self.records(COUNTERS)? {
             let table = full_name(&schema, &table);
-            let next = skipped(number(&next)?, 1, largest(&column_type));
+            let next = skipped(number(&next)?, 1, largest(&column_type), skips);
             let alter =
                 format!("set lock_wait_timeout = 1; alter table {table} auto_increment = {next}");
             if self.execute(&alter).is_err() {
@@ -72,7 +69,7 @@ impl Mysql {
         Ok(())
     }
 
-    fn skip_sequence_objects(&mut self) -> io::Result<()> {
+    fn skip_sequence_objects(&mut self, skips: &mut Skips) -> io::Result<()> {
         for [schema, name] in self.records(SEQUENCES)? {
             let sequence = full_name(&schema, &name);
             let query = format!(
@@ -82,7 +79,7 @@ impl Mysql {
             for [next, step, bound] in self.records(&query)? {
                 // An increment of 0 stands for the server's auto_increment_increment.
                 let step = Some(number(&step)?).filter(|step| *step != 0).unwrap_or(1);
-                let next = skipped(number(&next)?, step, number(&bound)?);
+                let next = skipped(number(&next)?, step, number(&bound)?, skips);
                 self.execute(&format!("do setval({sequence}, {next})"))?;
             }
         }
@@ -100,8 +97,8 @@ fn number(text: &str) -> io::Result<i128> {
 }
 
 /// The value of a counter after the skip, which takes at most half of the room that it has left.
-fn skipped(next: i128, step: i128, bound: i128) -> i128 {
-    next + step * ((bound - next) / step / 2).clamp(0, SKIPPED)
+fn skipped(next: i128, step: i128, bound: i128, skips: &mut Skips) -> i128 {
+    next + step * ((bound - next) / step / 2).clamp(0, skips.next_steps().into())
 }
 
 /// The largest value of an integer type, such as `smallint unsigned`.
@@ -159,9 +156,9 @@ impl Connector for Mysql {
         holdings(self, &DIALECT, server.pending.as_deref(), &server.not_pending)
     }
 
-    fn skip_sequences(&mut self) -> io::Result<()> {
-        self.skip_auto_increments()?;
-        self.skip_sequence_objects()?;
+    fn skip_sequences(&mut self, skips: &mut Skips) -> io::Result<()> {
+        self.skip_auto_increments(skips)?;
+        self.skip_sequence_objects(skips)?;
         // Later requests must not have the settings that were changed for this one.
         self.log_out();
         Ok(())

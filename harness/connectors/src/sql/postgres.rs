@@ -2,7 +2,7 @@
 
 use super::holdings::{Dialect, holdings};
 use super::{Database, Table, postgres_dump, postgres_wire};
-use crate::connector::{Connector, Context, SendError, cannot_show, cannot_take};
+use crate::connector::{Connector, Context, SendError, Skips, cannot_show, cannot_take};
 use crate::session::Session;
 use aftermath_core::application::{Destination, Message, Row, Source};
 use aftermath_core::servers::{Holdings, Server};
@@ -22,17 +22,13 @@ const DIALECT: Dialect = Dialect {
     quote: "\"",
 };
 
-/// A sequence that has less room than 2,000 steps skips half of what it has.
-const SKIP_SEQUENCES: &str = "
-    select setval(name, (value + step * least(1000, floor((bound - value) / step / 2)))::bigint)
-    from (
-        select format('%I.%I', schemaname, sequencename) as name,
-            nextval(format('%I.%I', schemaname, sequencename))::numeric as value,
-            increment_by::numeric as step,
-            case when increment_by > 0 then max_value else min_value end as bound
-        from pg_sequences
-        where coalesce(last_value, start_value) + 2.0 * increment_by between min_value and max_value
-    ) as sequences";
+/// The sequences that have room for two more steps.
+const SEQUENCES: &str = "
+    select quote_literal(format('%I.%I', schemaname, sequencename)), increment_by,
+        case when increment_by > 0 then max_value else min_value end
+    from pg_sequences
+    where coalesce(last_value, start_value) + 2.0 * increment_by between min_value and max_value
+    order by schemaname, sequencename";
 
 pub struct Postgres {
     session: Session,
@@ -84,8 +80,18 @@ impl Connector for Postgres {
         holdings(self, &DIALECT, server.pending.as_deref(), &server.not_pending)
     }
 
-    fn skip_sequences(&mut self) -> io::Result<()> {
-        self.execute(SKIP_SEQUENCES)?;
+    /// A sequence skips at most half of the room that it has left.
+    fn skip_sequences(&mut self, skips: &mut Skips) -> io::Result<()> {
+        let mut statements = String::new();
+        for [name, step, bound] in self.records(SEQUENCES)? {
+            let steps = skips.next_steps();
+            statements += &format!(
+                "select setval({name},
+                    (value + {step} * least({steps}, floor(({bound} - value) / {step} / 2)))::bigint)
+                from (select nextval({name})::numeric as value) as present;"
+            );
+        }
+        self.execute(&statements)?;
         Ok(())
     }
 }

@@ -1,7 +1,7 @@
 //! HTTP inputs and outputs, against scripted servers.
 
 use crate::support::{Folder, assert_has, cells, message};
-use aftermath_connectors::SendError::{self, NotDelivered, Rejected, Unknown};
+use aftermath_connectors::SendError::{self, Conflict, NotDelivered, Rejected, Unknown};
 use aftermath_core::application::{Destination, Source};
 use std::io::{Read, Write};
 use std::net::{Shutdown, TcpListener};
@@ -44,8 +44,11 @@ fn the_status_decides_the_outcome() {
     assert_eq!(moved, Err(NotDelivered("HTTP status 307".to_string())));
     for status in [400, 404, 409, 408, 425, 429, 500, 503] {
         let text = format!("HTTP status {status}: no such shop");
-        let expected =
-            if [400, 404, 409].contains(&status) { Rejected(text) } else { Unknown(text) };
+        let expected = match status {
+            400 | 404 => Rejected(text),
+            409 => Conflict(text),
+            _ => Unknown(text),
+        };
         let response = format!("HTTP/1.1 100 X\r\n\r\nHTTP/1.1 {status} X\r\n\r\nno such\nshop\n");
         assert_eq!(outcome_of(&response), Err(expected));
     }

@@ -1,7 +1,7 @@
 //! The stand-in for a third party's HTTP API, and the calls that are read from it.
 
 use crate::support::{Folder, assert_has, await_that, shown};
-use aftermath_connectors::{Connector, serve_stand_in, to_server};
+use aftermath_connectors::{Connector, Skips, serve_stand_in, to_server};
 use aftermath_core::application::Source;
 use aftermath_core::servers::{Protocol, Server, StandIn};
 use std::fs::{self, File};
@@ -72,7 +72,8 @@ fn a_repeated_key_has_no_effect_even_after_a_restart_with_a_torn_file() {
     file.unwrap().write_all(b"{\"method\":\"PO").unwrap();
     let mut second = Bank::start(&folder, 0);
     assert_eq!(second.ask(&(charge("a", 1) + &charge("b", 4))), [1, 4].map(receipt).concat());
-    let rows = [1, 2, 2, 4].map(|n| format!("method=POST n={n} path=/charges"));
+    let calls = [(1, 1), (2, 2), (3, 2), (4, 4)];
+    let rows = calls.map(|(call, n)| format!("#call={call} method=POST n={n} path=/charges"));
     assert_eq!(second.calls("POST /charges"), rows.join(" | "));
 }
 
@@ -97,7 +98,7 @@ fn a_call_has_the_fields_of_its_query_and_form() {
     assert_eq!(response, format!("HTTP/1.1 100 Continue\r\n\r\n{}", receipt(1)));
     assert_has(bank.ask("GET /health HTTP/1.0\r\n\r\n"), "Connection: close");
     for pattern in ["PUT /mails/*", "/mails/7", "* /mails/*?to=*"] {
-        assert_eq!(bank.calls(pattern), "method=PUT method_2=a b path=/mails/7 to=a@b");
+        assert_eq!(bank.calls(pattern), "#call=1 method=PUT method_2=a b path=/mails/7 to=a@b");
     }
     assert_eq!(bank.calls("POST *"), "");
 }
@@ -108,8 +109,19 @@ fn a_call_takes_effect_before_its_reply() {
     let mut bank = Bank::start(&folder, 3_600_000_000_000);
     let mut stream = TcpStream::connect((HOST, bank.port)).unwrap();
     stream.write_all(charge("a", 1).as_bytes()).unwrap();
-    await_that(|| bank.calls("*") == "method=POST n=1 path=/charges");
+    await_that(|| bank.calls("*") == "#call=1 method=POST n=1 path=/charges");
     stream.set_nonblocking(true).unwrap();
     assert_eq!(stream.read(&mut [0]).unwrap_err().kind(), std::io::ErrorKind::WouldBlock);
     assert_eq!(bank.ask(&charge("a", 1)), receipt(1));
+}
+
+#[test]
+fn skipped_numbers_show_in_the_reply_and_in_the_row() {
+    let folder = Folder::new();
+    let mut bank = Bank::start(&folder, 0);
+    bank.ask(&charge("a", 1));
+    bank.connector.skip_sequences(&mut Skips::default()).unwrap();
+    assert_has(bank.ask(&charge("b", 2)), r#"{"id": 1002}"#);
+    let rows = "#call=1 method=POST n=1 path=/charges | #call=1002 method=POST n=2 path=/charges";
+    assert_eq!(bank.calls("*"), rows);
 }

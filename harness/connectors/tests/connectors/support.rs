@@ -60,6 +60,7 @@ impl Folder {
             claims: Claims::ExactlyOnce,
             is_end_to_end: false,
             is_ordered: false,
+            is_independent: false,
             not_pending: Vec::new(),
             period_ns: 1,
         };

@@ -18,6 +18,10 @@ pub const BYTE_ORDER_MARK: &str = "\u{feff}";
 /// The fields beside the list of a response make one row, whose columns are nested in this one.
 pub const BESIDE: &str = "$";
 
+/// The column of a call at a stand-in that has the number of that call. It is never compared, but
+/// a program that stores the number from the reply is checked against it.
+pub const CALL_NUMBER: &str = "#call";
+
 /// The names that APIs give to the number of all rows, in small letters and without `_`.
 const COUNTS: &[&str] = &["count", "totalcount", "totalelements", "totalitems", "totalresults"];
 

@@ -6,13 +6,17 @@
 //! | this file | the inputs and outputs as a scenario describes them |
 //! | `cells` | how a record becomes the cells of a row |
 //! | `rows` | the rows of an output, and the part of them that is compared |
+//! | `masks` | the generated parts of a cell |
+//! | `lists` | the elements of a list as rows |
 //! | `run` | the plan of one run, and what it observed |
 
 pub mod cells;
+pub mod lists;
+pub mod masks;
 mod rows;
 mod run;
 
-pub use rows::{Row, View, counted};
+pub use rows::{Generated, Row, View, counted};
 pub use run::{ApplicationPlan, Change, Goal, Observation, OutputLog, PlannedSend, Reading, Sent};
 
 use crate::claims::Claims;
@@ -134,6 +138,8 @@ pub struct Output {
     pub is_end_to_end: bool,
     /// Whether rows that depend on the order of the inputs must also match the reference run.
     pub is_ordered: bool,
+    /// Whether a doubtful input may have taken effect more or less often here than in other outputs.
+    pub is_independent: bool,
     /// Patterns with `*` for the tables of an SQLite file that hold no work.
     pub not_pending: Vec<String>,
     /// The time between two reads while the output changes.

@@ -1,9 +1,18 @@
 //! The rows of an output, and the part of them that is compared.
 
-use super::cells::{BESIDE, is_beside};
+use super::cells::{BESIDE, CALL_NUMBER, is_beside};
+use super::lists::{self, INHERITED, is_within};
+use super::masks::Mask;
 use super::{Compare, Output};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
+
+/// A float is compared to so many significant digits, and to no more than so many decimals.
+const FLOAT_DIGITS: usize = 12;
+const FLOAT_DECIMALS: usize = 9;
+
+/// A number with fewer characters has no rounding error of a float.
+const NOISY_FLOAT_LENGTH: usize = 16;
 
 /// The text of each column. A column that is NULL is absent, and a nested field of JSON has a name
 /// with dots, such as `order.id`.
@@ -16,47 +25,147 @@ pub struct View {
     pub compare: Compare,
     /// Leaving out a column also leaves out the fields that are nested in it.
     pub left_out: BTreeSet<String>,
+    /// The columns with generated values.
+    pub masks: BTreeMap<String, Mask>,
+    /// The columns whose [lists](super::lists) become rows.
+    pub lists: BTreeSet<String>,
+    /// Whether the rows with those lists are batches, of which only the elements count.
+    pub is_batched: bool,
+}
+
+/// One generated value of a row.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Generated {
+    pub column: String,
+    /// Its place among the values of its cell.
+    pub nth: usize,
+    pub value: String,
 }
 
 impl View {
     /// The view that the scenario describes.
     pub fn of(output: &Output) -> View {
-        let left_out = output.ignore.iter().cloned().collect();
-        View { key: output.key.clone(), compare: output.compare, left_out }
+        View {
+            key: output.key.clone(),
+            compare: output.compare,
+            left_out: output.ignore.iter().cloned().collect(),
+            masks: BTreeMap::new(),
+            lists: BTreeSet::new(),
+            is_batched: false,
+        }
     }
 
     /// Whether a column is compared.
     pub fn shows(&self, column: &str) -> bool {
-        let mut parents = column.match_indices('.').map(|(end, _)| &column[..end]);
-        !self.left_out.contains(column) && !parents.any(|parent| self.left_out.contains(parent))
+        let own = column.trim_start_matches(INHERITED);
+        let hides = |outer: &String| is_within(column, outer) || is_within(own, outer);
+        own != CALL_NUMBER && !self.left_out.iter().any(hides)
     }
 
-    /// A row without the columns that are left out.
+    /// The rows that count, with all their cells: the last of each key, and the elements of lists.
+    pub fn unfold(&self, rows: &[Row]) -> Vec<Row> {
+        let mut rows: Vec<Row> = if self.compare == Compare::Last {
+            let last: BTreeMap<Row, &Row> =
+                rows.iter().map(|row| (self.written_key(row), row)).collect();
+            last.into_values().cloned().collect()
+        } else {
+            rows.to_vec()
+        };
+        if !self.shows(BESIDE) {
+            rows.retain(|row| !is_beside(row));
+        }
+        let inherit = |row: &Row, column: &str| {
+            let is_identified_by_key = self.compare != Compare::Multiset && !is_inheriting(row);
+            !self.lists.contains(column)
+                && (!is_identified_by_key || self.key.iter().any(|key| key == column))
+        };
+        for column in &self.lists {
+            rows = lists::unfold(rows, column, &inherit, !self.is_batched);
+        }
+        rows
+    }
+
+    /// An [unfolded](View::unfold) row as it is compared: without the columns that are left out, with
+    /// its generated values masked, and with its floats rounded.
     pub fn project(&self, row: &Row) -> Row {
         let shown = row.iter().filter(|(column, _)| self.shows(column));
-        shown.map(|(column, text)| (column.clone(), text.clone())).collect()
+        let text_of = |column: &String, text: &String| match self.masks.get(column) {
+            Some(mask) => mask.apply(text).text,
+            None => rounded(text).unwrap_or_else(|| text.clone()),
+        };
+        shown.map(|(column, text)| (column.clone(), text_of(column, text))).collect()
     }
 
-    /// The columns that identify a row. In a multiset, that is all which are compared.
+    /// The rows that count, as they are compared.
+    pub fn reduce(&self, rows: &[Row]) -> Vec<Row> {
+        self.unfold(rows).iter().map(|row| self.project(row)).collect()
+    }
+
+    /// The values that [`View::project`] hides in a row, except for times.
+    pub fn generated(&self, row: &Row) -> Vec<Generated> {
+        let mut generated = Vec::new();
+        for (column, text) in row {
+            let values = match self.masks.get(column) {
+                Some(mask) => mask.apply(text).values,
+                None if column.trim_start_matches(INHERITED) == CALL_NUMBER => vec![text.clone()],
+                None => continue,
+            };
+            for (nth, value) in values.into_iter().enumerate() {
+                generated.push(Generated { column: column.clone(), nth, value });
+            }
+        }
+        generated
+    }
+
+    /// Whether a row is compared as a whole: in a multiset, under a generated key, or as the element
+    /// of a list.
+    pub fn is_keyless(&self, row: &Row) -> bool {
+        let is_in_list = |column: &String| self.lists.iter().any(|list| is_within(column, list));
+        !is_beside(row)
+            && (self.compare == Compare::Multiset
+                || self.key.iter().any(|column| self.masks.contains_key(column))
+                || is_inheriting(row)
+                || row.keys().any(is_in_list))
+    }
+
+    /// The columns that identify a [projected](View::project) row.
     pub fn key_of(&self, row: &Row) -> Row {
+        if self.is_keyless(row) { row.clone() } else { self.written_key(row) }
+    }
+
+    fn written_key(&self, row: &Row) -> Row {
         if is_beside(row) {
             return Row::from([(BESIDE.to_string(), String::new())]);
-        }
-        if self.compare == Compare::Multiset {
-            return self.project(row);
         }
         let in_key = row.iter().filter(|(column, _)| self.key.contains(column));
         in_key.map(|(column, text)| (column.clone(), text.clone())).collect()
     }
+}
 
-    /// The rows that count, without the columns that are left out.
-    pub fn reduce(&self, rows: &[Row]) -> Vec<Row> {
-        if self.compare != Compare::Last {
-            return rows.iter().map(|row| self.project(row)).collect();
-        }
-        let last: BTreeMap<Row, &Row> = rows.iter().map(|row| (self.key_of(row), row)).collect();
-        last.into_values().map(|row| self.project(row)).collect()
+fn is_inheriting(row: &Row) -> bool {
+    row.keys().any(|column| column.starts_with(INHERITED))
+}
+
+/// A float without the error that depends on the order in which it was summed: 219.31 for
+/// 219.30999999999997, and 219 for 219.0. `None` for any other text.
+fn rounded(text: &str) -> Option<String> {
+    let (whole, fraction) = text.split_once('.')?;
+    if fraction == "0" {
+        return whole.parse::<i64>().is_ok().then(|| whole.to_string());
     }
+    if text.len() < NOISY_FLOAT_LENGTH || fraction.len() < FLOAT_DECIMALS {
+        return None;
+    }
+    let value: f64 = text.parse().ok()?;
+    // An exact decimal, such as an amount with 18 decimals, has more digits than a float keeps.
+    if !text.contains(['e', 'E']) && value.to_string() != text {
+        return None;
+    }
+    let whole_digits = format!("{:.0}", value.abs().trunc()).len();
+    let decimals = FLOAT_DIGITS.saturating_sub(whole_digits).min(FLOAT_DECIMALS);
+    let short: f64 = format!("{value:.decimals$}").parse().ok()?;
+    // Adding zero turns -0 into 0.
+    Some((short + 0.0).to_string())
 }
 
 /// How often each item occurs.

@@ -15,10 +15,13 @@ pub struct ApplicationPlan {
     /// Whether this is a reference run. Its load lasts until the outputs are quiet, and whatever fails
     /// in it is a mistake in the scenario.
     pub is_reference: bool,
-    /// Whether the sequences of SQL servers jump ahead before the load, as they do after a rollback.
+    /// Whether the sequences of SQL servers and stand-ins jump ahead before the load, as they do after
+    /// a rollback or a repeated call.
     pub skips_sequences: bool,
     /// The rows that the run waits for, by output; `None` if they are not known.
     pub goals: Vec<Option<Goal>>,
+    /// The messages that the reference runs reject. Any other that is refused is sent again later.
+    pub rejected: Vec<usize>,
     /// What the servers hold at the end of the reference runs.
     pub normal_holdings: Holdings,
     /// A run that has met its goals, and whose servers hold no work, ends when nothing has changed for
@@ -80,14 +83,26 @@ pub struct Sent {
     pub acknowledged_ns: Option<Nanos>,
     /// The attempts whose outcome is unknown. Each may have taken effect.
     pub unknown: u32,
-    /// Whether the application refused it, as with an HTTP status of 400.
+    /// Whether the application refused its last attempt, as with an HTTP status of 400.
     pub is_rejected: bool,
+    /// The attempts that it had refused before that one.
+    pub earlier_rejections: u32,
+    /// Whether it was still told to try again after the application had had ample time to recover.
+    pub stays_refused: bool,
     /// How often the fault `redelivery` sent it again.
     pub redelivered: u32,
     /// The last error of a message that was not acknowledged.
     pub error: Option<String>,
     /// For how long that message was tried after all faults had healed.
     pub tried_for_ns: Nanos,
+}
+
+impl Sent {
+    /// The attempts that may have reached the application.
+    pub fn attempts(&self) -> u32 {
+        let is_answered = self.acknowledged_ns.is_some() || self.is_rejected;
+        self.unknown + self.earlier_rejections + u32::from(is_answered)
+    }
 }
 
 /// One output over a whole run.

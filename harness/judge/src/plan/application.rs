@@ -35,6 +35,9 @@ pub enum Variation {
     Shifted,
     /// The messages of each input in reverse, which shows what depends on their order.
     Reversed,
+    /// All inputs but the probe at once, as a program finds them after an outage. That shows which
+    /// rows are batches.
+    Backlog,
     /// Each message is sent so many times, which shows what a missing or resent input leads to.
     Copies(Vec<u32>),
     /// The run lasts this long, ns, which shows what the passing of time alone changes.
@@ -86,6 +89,11 @@ pub fn reference(
             delay(&mut own.sends, if spec.deterministic { PAUSE_NS } else { SHIFT_NS });
         }
         Variation::Reversed => reverse(own, application),
+        Variation::Backlog => {
+            for send in &mut own.sends {
+                send.due_ns = 0;
+            }
+        }
         Variation::Copies(copies) => {
             for send in own.sends.iter_mut().chain(&mut own.probe) {
                 send.copies = copies[send.message];

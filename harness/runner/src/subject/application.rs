@@ -4,6 +4,7 @@ use crate::judge::application::{ApplicationRun, Expectation, record};
 use crate::judge::history::HistoryRun;
 use crate::judge::record::RunId;
 use crate::plan::application::{Variation, reference};
+use aftermath_core::application::cells::CALL_NUMBER;
 use aftermath_core::application::{Application, Row};
 use aftermath_core::cluster::ClusterSpec;
 use aftermath_core::hosts::RunError;
@@ -98,6 +99,9 @@ impl<'a> ApplicationCase<'a> {
 }
 
 fn json_lines(rows: &[Row]) -> Vec<u8> {
-    let lines = rows.iter().map(|row| serde_json::to_string(row).expect("a row is text") + "\n");
+    let lines = rows.iter().cloned().map(|mut row| {
+        row.remove(CALL_NUMBER);
+        serde_json::to_string(&row).expect("a row is text") + "\n"
+    });
     lines.collect::<String>().into_bytes()
 }

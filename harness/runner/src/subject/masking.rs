@@ -30,6 +30,7 @@ pub fn mask_record(secrets: &Secrets, record: &mut Record) {
         mask_texts(secrets, &mut history.steps);
         if let Some(application) = &mut history.application {
             mask_texts(secrets, &mut application.held);
+            mask_texts(secrets, &mut application.causes);
         }
     }
 }

@@ -21,6 +21,12 @@ pub struct Application {
     pub redelivered: u64,
     /// The outputs, in the order of their names.
     pub outputs: Vec<Output>,
+    /// What the violations mean for the inputs: "orders-3 is in charges, but has no row in orders".
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub causes: Vec<String>,
+    /// What to write in the scenario if the application is meant to behave as it did.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub remedies: Vec<String>,
     /// The work that the servers still held at the end, as phrases that begin with a count.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub held: Vec<String>,
@@ -49,7 +55,7 @@ pub struct Output {
     /// The rows that are repeated or changed only because an input was resent: a run without faults
     /// that gets the input twice has them too. They are in `counts` only if `end_to_end` is set.
     pub from_resends: u64,
-    /// The columns that are not compared, because they differ between the reference runs.
+    /// The columns whose values are not compared, because they differ between the reference runs.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub left_out: Vec<String>,
     /// The longest time for which a row was overdue and nothing new arrived for its key: 0 if no row

@@ -25,6 +25,8 @@ pub struct ApplicationRuns {
     pub least_quiet_ns: Option<u64>,
     /// The number of runs in which an input was never acknowledged.
     pub runs_with_unacknowledged: u64,
+    /// The remedies of all runs.
+    pub remedies: BTreeSet<String>,
 }
 
 /// One output over the runs of a row.
@@ -63,6 +65,7 @@ impl ApplicationRuns {
             let quiet_ns = application.quiet_ns;
             self.least_quiet_ns = Some(self.least_quiet_ns.unwrap_or(quiet_ns).min(quiet_ns));
         }
+        self.remedies.extend(application.remedies.iter().cloned());
         let is_partial = (1..application.offered).contains(&application.acknowledged);
         self.runs_with_unacknowledged += u64::from(is_partial);
     }

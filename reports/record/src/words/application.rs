@@ -89,7 +89,7 @@ pub const STUCK: &str = "work stuck";
 /// The note on the columns of an output that were not compared.
 pub fn left_out<'a>(output: &str, columns: impl IntoIterator<Item = &'a String>) -> String {
     let columns = list(columns.into_iter().map(|column| format!("`{column}`")).collect());
-    format!("not compared in {output}: {columns} (different in runs without faults)")
+    format!("generated in {output}, and so not compared by value: {columns}")
 }
 
 /// The note on how long a run has waited before it was called held.

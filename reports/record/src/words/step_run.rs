@@ -162,7 +162,9 @@ pub fn finding(record: &Record) -> Option<String> {
     let history = record.history.as_deref().filter(|_| record.status != Status::Held)?;
     let cause = cause(&history.steps.faults, &history.steps.trial)?;
     let effects = effects(record, history).into_iter().map(|effect| effect.full);
-    Some(format!("{cause}: {}", list(effects.collect())))
+    let meanings = history.application.iter().flat_map(|application| &application.causes);
+    let meanings: String = meanings.map(|meaning| format!("; {meaning}")).collect();
+    Some(format!("{cause}: {}{meanings}", list(effects.collect())))
 }
 
 /// "crashed after A, before B, and again after C". The faults of `trial` that never started follow

@@ -3,6 +3,7 @@
 use super::Running;
 use super::sql::{check_holdings, check_inputs_and_outputs, select, send};
 use crate::support::await_that;
+use aftermath_connectors::Skips;
 use aftermath_connectors::to_server;
 use aftermath_core::servers::Protocol;
 use std::thread;
@@ -28,7 +29,7 @@ fn mariadb() {
     let running = check("mariadb");
     running.set_up("create sequence numbers").unwrap();
     let connector = &mut *running.connect(|_| {});
-    connector.skip_sequences().unwrap();
+    connector.skip_sequences(&mut Skips::default()).unwrap();
     assert_eq!(select(connector, "select nextval(numbers) n"), "n=1002");
 }
 
@@ -37,7 +38,7 @@ fn check_auto_increments(running: &Running) {
         create table small (id tinyint auto_increment primary key)";
     running.set_up(schema).unwrap();
     let connector = &mut *running.connect(|_| {});
-    connector.skip_sequences().unwrap();
+    connector.skip_sequences(&mut Skips::default()).unwrap();
     send(connector, "insert into used values (); insert into small values ()").unwrap();
     assert_eq!(
         select(connector, "select max(used.id) a, max(small.id) b from used, small"),
@@ -57,7 +58,7 @@ fn check_skip_during_a_transaction(running: &Running) {
         send(&mut *to_server("127.0.0.1", &server, &context), statements)
     });
     await_that(|| select(connector, "select is_free_lock('begun') free") == "free=0");
-    running.connect(|_| {}).skip_sequences().unwrap();
+    running.connect(|_| {}).skip_sequences(&mut Skips::default()).unwrap();
     send(connector, "do release_lock('gate'); insert into busy (n) values (7)").unwrap();
     assert_eq!(select(connector, "select * from busy"), "id=1002 n=7");
     assert_eq!(application.join().unwrap(), Ok(()));

@@ -3,6 +3,7 @@
 use super::Running;
 use super::sql::{check_holdings, check_inputs_and_outputs, select};
 use crate::support::{assert_has, phrases};
+use aftermath_connectors::Skips;
 use aftermath_core::servers::Protocol;
 
 #[test]
@@ -57,10 +58,10 @@ fn check_sequences(running: &Running) {
         create sequence spent maxvalue 2; select setval('spent', 2)"#;
     running.set_up(schema).unwrap();
     let connector = &mut *running.connect(|_| {});
-    connector.skip_sequences().unwrap();
+    connector.skip_sequences(&mut Skips::default()).unwrap();
     let query = r#"select nextval('"Unused"') a, nextval('small') b, nextval('down') c,
         nextval('restarted') d"#;
-    assert_eq!(select(connector, query), "a=1002 b=52 c=-2003 d=6001");
+    assert_eq!(select(connector, query), "a=1002 b=52 c=-4003 d=8001");
 }
 
 fn check_passwords(running: &mut Running) {

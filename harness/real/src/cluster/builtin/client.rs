@@ -4,7 +4,7 @@
 use super::description;
 use super::requests::{Delivery, NewRows, Request, TIMEOUT};
 use crate::cluster::client::answer::GREETING;
-use aftermath_connectors::{Connector, SendError, for_input, for_output, to_server};
+use aftermath_connectors::{Connector, SendError, Skips, for_input, for_output, to_server};
 use aftermath_core::application::{Application, Row, Source, View, counted};
 use aftermath_core::cluster::ClusterSpec;
 use aftermath_core::servers::{Holdings, Protocol, Server};
@@ -102,6 +102,7 @@ impl<'a> Client<'a> {
             Ok(()) => Delivery::Acknowledged,
             Err(SendError::NotDelivered(why)) => Delivery::NotDelivered(why),
             Err(SendError::Rejected(why)) => Delivery::Rejected(why),
+            Err(SendError::Conflict(why)) => Delivery::Conflict(why),
             Err(SendError::Unknown(why)) => Delivery::Unknown(why),
         }
     }
@@ -148,8 +149,9 @@ impl<'a> Client<'a> {
     }
 
     fn skip_sequences(&mut self) -> io::Result<()> {
+        let mut skips = Skips::default();
         for (node, connector) in &mut self.servers {
-            connector.skip_sequences().map_err(|error| at(node, &error))?;
+            connector.skip_sequences(&mut skips).map_err(|error| at(node, &error))?;
         }
         Ok(())
     }

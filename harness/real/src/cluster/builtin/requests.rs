@@ -34,5 +34,6 @@ pub enum Delivery {
     Acknowledged,
     NotDelivered(String),
     Rejected(String),
+    Conflict(String),
     Unknown(String),
 }

@@ -1,44 +1,44 @@
-//! Compares one output of a run with the reference runs, and looks for an innocent explanation of
-//! each difference before it counts.
+//! Compares the outputs of a run with the reference runs.
 //!
-//! | explanation | tested by a run without faults that | result |
-//! |---|---|---|
-//! | an input was not acknowledged | lacks that input | no difference |
-//! | a resent input took effect twice | gets that input twice | reported apart |
-//! | a column numbers the rows | gets the inputs in reverse | the column is left out |
-//! | the rows depend on the order of the inputs | gets the inputs in reverse | inconclusive |
-//! | the rows change with time alone | lasts as long as this run | inconclusive |
+//! 1. The outputs are [explained](super::explanation) together, under the first shape.
+//! 2. If rows differ, further reference runs may [refine](super::shape) the shape, and step 1 is
+//!    repeated.
+//! 3. The trial with the fewest violations is taken for the run without faults.
+//! 4. A difference that something else than the fault could make is [excused](super::excuses).
 //!
-//! Each of these runs is made only if a difference is left, so a run that holds costs none.
+//! A reference run is made only if a difference is left, so a run that holds costs none.
 
-use super::columns::row_numbers;
-use super::copies::Copies;
-use super::differences::{Differences, Keyed, differing_columns, keyed, size};
-use super::outcomes::{Outcomes, Unexplained};
-use super::references::{References, final_rows};
+use super::causes;
+use super::copies::{Copies, at_most_once};
+use super::differences::Differences;
+use super::excuses::Excuses;
+use super::expectation::Expectation;
+use super::explanation::{Search, Trial, Trials};
+use super::references::References;
+use super::shape::Shape;
+use super::state::State;
 use crate::plan::application::Variation;
-use aftermath_core::application::{Compare, Output, Row, View};
+use aftermath_core::application::{Application, Output, View};
 use aftermath_core::workload::Recorded;
-use aftermath_systems::protocol::{Nanos, SECOND};
-use std::collections::BTreeSet;
+use std::borrow::Cow;
+use std::sync::Arc;
 
-/// A run that outlasts the plain reference run by more than this is checked against a longer one,
-/// whose length is a multiple of this, so that runs can share it, ns.
-const LENGTH_STEP_NS: Nanos = 120 * SECOND;
+const TOO_MANY: &str = "has rows that may come from inputs with an unknown outcome, and those are \
+    too many to try each combination; use a shorter fault";
 
-/// One output of one run.
+/// One run, with all that it is compared with.
+#[derive(Clone, Copy)]
 pub struct Comparison<'a> {
-    pub output: &'a Output,
-    /// The index of the output.
-    pub number: usize,
-    /// Whether what a resend explains counts against the output in this run.
-    pub is_end_to_end: bool,
+    pub application: &'a Application,
     pub run: &'a Recorded,
-    pub plain: &'a Recorded,
+    pub expectation: &'a Expectation,
     pub references: References<'a>,
+    /// Whether rows may still have been on their way when the run ended.
+    pub is_pending: bool,
 }
 
-/// The differences that nothing explains.
+/// The differences of one output that nothing explains.
+#[derive(Clone)]
 pub struct Compared {
     pub view: View,
     pub differences: Differences,
@@ -48,140 +48,177 @@ pub struct Compared {
     pub doubt: Option<String>,
 }
 
+/// The result for some outputs that were explained together.
+#[derive(Default)]
+pub struct Explained {
+    /// For each of those outputs.
+    pub outputs: Vec<Compared>,
+    /// What the differences mean, in terms of the inputs.
+    pub causes: Vec<String>,
+    /// What to write if the differences are intended.
+    pub remedies: Vec<String>,
+    /// Why the run cannot hold, although no output is to blame.
+    pub doubt: Option<String>,
+}
+
 impl Comparison<'_> {
+    /// Explains the outputs with these indices, all of which have a view.
+    ///
     /// # Errors
     /// Returns why a reference run that it needs has no result.
-    pub fn compare(&self, view: &View) -> Result<Compared, String> {
-        let mut compared = self.with_doubtful_inputs(view)?;
-        let found = &compared.differences;
-        if !self.output.is_ordered && found.count() > found.duplicates.len() {
-            let reversed = (self.references)(&Variation::Reversed)?;
-            let logs = [self.plain, &reversed].map(|run| &run.application.outputs[self.number]);
-            let numbers = row_numbers(view, logs[0], logs[1], final_rows(self.run, self.number));
-            if !numbers.is_empty() {
-                let mut view = view.clone();
-                view.left_out.extend(numbers);
-                compared = self.with_doubtful_inputs(&view)?;
+    pub fn explain(&self, group: &[usize]) -> Result<Explained, String> {
+        let (shape, trials) = self.refine(group)?;
+        let excuses = Excuses { comparison: self, shape: &shape, group };
+        let chosen = self.choose(&trials, &excuses)?;
+        let is_explained = self.violations(group, &chosen.differences) == 0;
+        let mut outputs = self.with_search(&shape, group, |search| {
+            if trials.is_complete || is_explained {
+                self.against(search, chosen)
+            } else {
+                Ok(self.against_all(search, &trials))
             }
-            self.excuse_order(&mut compared, &reversed);
-        }
-        if compared.differences.count() > 0 {
-            self.excuse_time(&mut compared)?;
-        }
-        Ok(compared)
+        })?;
+        excuses.apply(&mut outputs, &chosen.state)?;
+        Ok(causes::explained(self, group, outputs, &trials, chosen))
     }
 
-    fn rows(&self, view: &View, run: &Recorded) -> Keyed {
-        keyed(view, final_rows(run, self.number))
+    pub fn outputs(&self) -> &[Output] {
+        &self.application.outputs
     }
 
-    /// Compares the output with all results that its unacknowledged and resent inputs allow.
-    fn with_doubtful_inputs(&self, view: &View) -> Result<Compared, String> {
-        let copies = Copies::of(&self.run.application.sent, &self.plain.application.sent);
-        let result_of = |copies: &[u32]| {
-            let is_plain = copies.iter().all(|count| *count == 1);
-            let variation =
-                if is_plain { Variation::Plain } else { Variation::Copies(copies.to_vec()) };
-            Ok(self.rows(view, &*(self.references)(&variation)?))
+    /// Steps 1 and 2.
+    fn refine(&self, group: &[usize]) -> Result<(Cow<'_, Shape>, Trials), String> {
+        let mut shape = Cow::Borrowed(&self.expectation.shape);
+        let mut trials = self.with_search(&shape, group, |search| search.run())?;
+        let differs = |trials: &Trials, matters: &dyn Fn(usize, &Differences) -> bool| {
+            let nearest = trials.list.iter().min_by_key(|trial| trial.count());
+            let mut each = group.iter().zip(&nearest.expect("there is a trial").differences);
+            each.any(|(output, found)| matters(*output, found))
         };
-        let is_end_to_end = self.is_end_to_end;
-        let mut outcomes =
-            Outcomes::new(view, self.rows(view, self.run), is_end_to_end, &result_of);
-        let mut unexplained = outcomes.explain(&copies.without_resends())?;
-        let mut from_resends = 0;
-        let is_explained = unexplained.differences.count() == 0 && unexplained.doubt.is_none();
-        if !is_explained && copies != copies.without_resends() {
-            let lenient = outcomes.explain(&copies)?;
-            if lenient.doubt.is_none() {
-                from_resends =
-                    unexplained.differences.count().saturating_sub(lenient.differences.count());
-            }
-            if !is_end_to_end {
-                unexplained = lenient;
+        if differs(&trials, &|output, found| may_be_by_order(&self.outputs()[output], found)) {
+            let reversed = (self.references)(&Variation::Reversed)?;
+            if let Some(refined) = shape.with_row_numbers(self.outputs(), &reversed, self.run) {
+                trials = self.with_search(&refined, group, |search| search.run())?;
+                shape = Cow::Owned(refined);
             }
         }
-        let Unexplained { differences, doubt } = unexplained;
-        let doubt = doubt.map(str::to_string);
-        Ok(Compared { view: view.clone(), differences, from_resends: from_resends as u64, doubt })
-    }
-
-    /// Takes back the differences that another order of the inputs could make. A crash may reorder the
-    /// inputs without losing or repeating any.
-    fn excuse_order(&self, compared: &mut Compared, reversed: &Recorded) {
-        let plain = self.rows(&compared.view, self.plain);
-        let reversed = self.rows(&compared.view, reversed);
-        if plain == reversed {
-            return;
-        }
-        let found = &mut compared.differences;
-        let before = found.count();
-        let mut by_order = BTreeSet::new();
-        for (key, rows) in &plain {
-            if let Some(others) = reversed.get(key) {
-                by_order.extend(differing_columns(&rows[0], &others[0]));
-            }
-        }
-        found.wrong.retain(|wrong| {
-            !differing_columns(&wrong.observed, &wrong.expected).is_subset(&by_order)
-        });
-
-        // Another order may also give other keys. In a multiset, that is any row with other values.
-        let copies = |rows: &Keyed, key: &Row| rows.get(key).map_or(0, Vec::len);
-        let moves = |key: &Row| copies(&plain, key) != copies(&reversed, key);
-        if plain.keys().chain(reversed.keys()).any(moves) {
-            let mut replaced = std::mem::take(&mut found.unexpected).len();
-            if size(&plain) != size(&reversed) {
-                found.lost.retain(|key| !moves(key));
-                replaced = 0;
-            }
-            while replaced < found.lost.len()
-                && compared.view.compare == Compare::Multiset
-                && let Some(position) = found.duplicates.iter().position(moves)
-            {
-                found.duplicates.remove(position);
-                replaced += 1;
-            }
-            // With as many rows in any order, only the losses that nothing replaces are certain.
-            found.lost.truncate(found.lost.len().saturating_sub(replaced));
-        }
-        if found.count() < before {
-            compared.doubt = Some(
-                "differs from the run without faults, in rows that also change with the order of the \
-                 inputs; write `ordered = true` if the application must keep that order, and \
-                 otherwise `ignore` the columns that depend on it"
-                    .to_string(),
-            );
-        }
-    }
-
-    /// Whether the output changed later than the plain reference run has watched any input, or has
-    /// lost a row that it had. Otherwise the long wait has changed nothing.
-    fn may_be_by_time(&self, compared: &Compared) -> bool {
-        let changes = &self.run.application.outputs[self.number].changes;
-        let watched_ns = self.plain.application.quiet_for_ns.unwrap_or(0);
-        let mut seen = changes.iter().flat_map(|change| &change.rows);
-        changes.iter().any(|change| change.at_ns > watched_ns)
-            || seen.any(|row| compared.differences.lost.contains(&compared.view.key_of(row)))
-    }
-
-    /// Takes back all differences if the output changes while a run merely waits, as this one has.
-    fn excuse_time(&self, compared: &mut Compared) -> Result<(), String> {
-        if self.run.length_ns <= self.plain.length_ns + LENGTH_STEP_NS
-            || !self.may_be_by_time(compared)
+        // An application that fails under a backlog shows no batches, and that is all.
+        if differs(&trials, &|output, found| {
+            found.count() > 0 && shape.as_batches(output).is_some()
+        }) && let Ok(backlog) = (self.references)(&Variation::Backlog)
+            && let Some(refined) = shape.with_batches(self.outputs(), &backlog)
         {
-            return Ok(());
+            trials = self.with_search(&refined, group, |search| search.run())?;
+            shape = Cow::Owned(refined);
         }
-        let length_ns = self.run.length_ns.next_multiple_of(LENGTH_STEP_NS);
-        let longer = (self.references)(&Variation::Longer(length_ns))?;
-        if self.rows(&compared.view, &longer) != self.rows(&compared.view, self.plain) {
-            let delivered = compared.differences.delivered;
-            compared.differences = Differences { delivered, ..Differences::default() };
-            compared.doubt = Some(
-                "still changes minutes after the last input, even without faults; if rows come late, \
-                 raise `drain_within` beyond that, and if they expire, lower it"
-                    .to_string(),
-            );
-        }
-        Ok(())
+        Ok((shape, trials))
     }
+
+    fn with_search<T>(&self, shape: &Shape, group: &[usize], work: impl FnOnce(&Search) -> T) -> T {
+        work(&Search {
+            outputs: self.outputs(),
+            group,
+            shape,
+            observed: &shape.state_of(self.run),
+            copies: &Copies::of(
+                &self.run.application.sent,
+                &self.expectation.plain.application.sent,
+            ),
+            state_of: &|copies| Ok(shape.state_of(&*self.with_copies(copies)?)),
+        })
+    }
+
+    /// The reference run that sends each message so often.
+    pub fn with_copies(&self, copies: &[u32]) -> Result<Arc<Recorded>, String> {
+        if copies.iter().all(|count| *count == 1) {
+            return Ok(Arc::clone(&self.expectation.plain));
+        }
+        (self.references)(&Variation::Copies(copies.to_vec()))
+    }
+
+    /// Step 3. Only a certain violation accuses, so those count first.
+    fn choose<'t>(&self, trials: &'t Trials, excuses: &Excuses) -> Result<&'t Trial, String> {
+        let group = excuses.group;
+        let mut ranks = Vec::new();
+        for trial in &trials.list {
+            let violations = self.violations(group, &trial.differences);
+            ranks.push([violations, violations, trial.count()]);
+        }
+        if ranks.len() > 1 && ranks.iter().all(|[violations, ..]| *violations > 0) {
+            for (rank, trial) in ranks.iter_mut().zip(&trials.list) {
+                let mut certain = excuses.without_order(&trial.differences)?;
+                if self.is_pending {
+                    certain = certain.iter().map(Differences::while_pending).collect();
+                }
+                rank[0] = self.violations(group, &certain).min(1);
+            }
+        } else {
+            ranks.iter_mut().for_each(|rank| rank[0] = 0);
+        }
+        let ranked = ranks.into_iter().zip(&trials.list);
+        Ok(ranked.min_by_key(|(rank, _)| *rank).expect("there is a trial").1)
+    }
+
+    pub fn violations(&self, group: &[usize], differences: &[Differences]) -> usize {
+        let each = group.iter().zip(differences);
+        each.map(|(output, found)| found.violations(&self.outputs()[*output])).sum()
+    }
+
+    /// The differences from one trial. A guarantee end to end also counts what its resends add.
+    fn against(&self, search: &Search, trial: &Trial) -> Result<Vec<Compared>, String> {
+        let once = at_most_once(&trial.copies);
+        let without_resends = if once == trial.copies {
+            trial.differences.clone()
+        } else {
+            search.differences(&(search.state_of)(&once)?)
+        };
+        let each = search.group.iter().zip(&trial.differences).zip(without_resends);
+        let compared = each.map(|((output, lenient), strict)| {
+            let from_resends = strict.count().saturating_sub(lenient.count()) as u64;
+            let is_strict = self.is_end_to_end(*output) && from_resends > 0;
+            let differences = if is_strict { strict } else { lenient.clone() };
+            Compared { view: view_of(search, *output), differences, from_resends, doubt: None }
+        });
+        Ok(compared.collect())
+    }
+
+    /// The differences if an untried combination may be the right one. The fewest and the most copies
+    /// bound the number of rows, so a loss or a duplicate beyond those is certain. A sum can have any
+    /// value in between.
+    fn against_all(&self, search: &Search, trials: &Trials) -> Vec<Compared> {
+        let compared = search.group.iter().map(|output| {
+            let is_allowed = |trial: &&Trial| {
+                !self.is_end_to_end(*output) || trial.copies == at_most_once(&trial.copies)
+            };
+            let states: Vec<&State> =
+                trials.list.iter().filter(is_allowed).map(|trial| &trial.state).collect();
+            let outside = search.outside(*output, &states);
+            Compared {
+                view: view_of(search, *output),
+                differences: Differences { wrong: Vec::new(), unexpected: Vec::new(), ..outside },
+                from_resends: 0,
+                doubt: Some(TOO_MANY.to_string()),
+            }
+        });
+        compared.collect()
+    }
+
+    /// Whether what a resend explains counts against an output. The probe is resent even if its input
+    /// says not to, and no guarantee covers that.
+    fn is_end_to_end(&self, output: usize) -> bool {
+        let Application { inputs, messages, .. } = self.application;
+        let mut messages = messages.iter().zip(&self.run.application.sent);
+        self.outputs()[output].is_end_to_end
+            && !messages
+                .any(|(message, sent)| sent.attempts() > 1 && !inputs[message.input].resends)
+    }
+}
+
+fn view_of(search: &Search, output: usize) -> View {
+    search.shape.views[output].clone().expect("the group has views")
+}
+
+/// Whether another order of the inputs could make some of these differences.
+pub fn may_be_by_order(output: &Output, found: &Differences) -> bool {
+    !output.is_ordered && found.count() > found.duplicates.len()
 }

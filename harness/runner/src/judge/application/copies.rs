@@ -1,14 +1,15 @@
-//! How often each input may have taken effect in a run, and the reference runs that stand for that.
+//! How often each input may have taken effect in a run.
 //!
-//! An acknowledged message took effect at least once. Each attempt with an unknown outcome may have
-//! taken effect too. aftermath cannot know which rows belong to which input, so it finds out by
-//! experiment: a run without faults gets each message as often as the judged run may have.
+//! | what became of the message | copies |
+//! |---|---|
+//! | acknowledged, or rejected as it is without faults | 1, and one more for each other attempt |
+//! | still refused long after the faults had healed | the same: its rows are owed |
+//! | anything else | from none to one for each attempt |
+//!
+//! An attempt counts unless it certainly did not reach the application.
 
 use aftermath_core::application::Sent;
 use std::ops::RangeInclusive;
-
-/// All combinations are tried if there are at most so many. Otherwise only the extremes are.
-const COMBINATIONS_MAX: u64 = 8;
 
 /// For each message, the numbers of copies that may have taken effect.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -20,60 +21,34 @@ impl Copies {
         Copies(run.iter().zip(plain).map(|(sent, normal)| range_of(sent, normal)).collect())
     }
 
-    /// The same as if no message had taken effect twice.
-    pub fn without_resends(&self) -> Copies {
-        Copies(self.0.iter().map(|range| *range.start()..=1.min(*range.end())).collect())
+    /// One copy of each message that can have one.
+    pub fn once(&self) -> Vec<u32> {
+        at_most_once(&self.most())
     }
 
-    /// The combination with the most copies, and then the one with the fewest.
-    pub fn extremes(&self) -> [Vec<u32>; 2] {
-        [RangeInclusive::end, RangeInclusive::start]
-            .map(|end| self.0.iter().map(end).copied().collect())
+    pub fn most(&self) -> Vec<u32> {
+        self.0.iter().map(|range| *range.end()).collect()
     }
 
-    /// The combinations that are tried if there are too many. An input that is caught in a fault
-    /// usually takes effect at the fault's start or end, so one of those two gets a further copy.
-    pub fn likely_combinations(&self) -> Vec<Vec<u32>> {
-        let is_doubtful = |range: &RangeInclusive<u32>| range.start() < range.end();
-        let ends = [self.0.iter().position(is_doubtful), self.0.iter().rposition(is_doubtful)];
-        let [_, fewest] = self.extremes();
-        let mut combinations = Vec::new();
-        for message in ends.into_iter().flatten() {
-            let mut combination = fewest.clone();
-            combination[message] += 1;
-            combinations.push(combination);
-        }
-        combinations
+    pub fn fewest(&self) -> Vec<u32> {
+        self.0.iter().map(|range| *range.start()).collect()
     }
 
-    /// All combinations; `None` if there are too many to try.
-    pub fn combinations(&self) -> Option<Vec<Vec<u32>>> {
-        let sizes = self.0.iter().map(|range| u64::from(range.end() - range.start() + 1));
-        if sizes.fold(1, u64::saturating_mul) > COMBINATIONS_MAX {
-            return None;
-        }
-        let mut combinations = vec![self.extremes()[1].clone()];
-        for (message, range) in self.0.iter().enumerate() {
-            let known = combinations.len();
-            for copies in range.clone().skip(1) {
-                for earlier in 0..known {
-                    let mut combination = combinations[earlier].clone();
-                    combination[message] = copies;
-                    combinations.push(combination);
-                }
-            }
-        }
-        Some(combinations)
+    /// The messages whose number of copies is not known.
+    pub fn doubtful(&self) -> Vec<usize> {
+        (0..self.0.len()).filter(|message| self.0[*message].clone().count() > 1).collect()
     }
+}
+
+/// The same copies as if no message had taken effect twice.
+pub fn at_most_once(copies: &[u32]) -> Vec<u32> {
+    copies.iter().map(|count| 1.min(*count)).collect()
 }
 
 fn range_of(sent: &Sent, normal: &Sent) -> RangeInclusive<u32> {
     // A message that is always rejected is handled like any other, and may leave a row that says so.
     let is_answered_as_usual =
         sent.acknowledged_ns.is_some() || (sent.is_rejected && normal.is_rejected);
-    if is_answered_as_usual {
-        1..=1 + sent.unknown
-    } else {
-        0..=sent.unknown.max(u32::from(sent.is_rejected))
-    }
+    let fewest = u32::from(is_answered_as_usual || sent.stays_refused);
+    fewest..=sent.attempts().max(fewest)
 }

@@ -1,7 +1,7 @@
 //! Finds the rows of an output that are lost, duplicated, wrong or unexpected.
 //!
-//! If an input may or may not have taken effect, several results are right. So the rows are compared
-//! with all of them at once, and a key differs only if it lies outside their range:
+//! They are usually compared with one right result. If too many results may be right to try each,
+//! they are compared with several at once, and a key differs only if it lies outside their range:
 //!
 //! ```text
 //! without input 3   with input 3   judged run    counted as
@@ -11,7 +11,9 @@
 //! sum: 30           sum: 60        sum: 70       wrong
 //! ```
 
-use aftermath_core::application::{Compare, Row, View};
+use super::links::BrokenLink;
+use aftermath_core::application::cells::is_beside;
+use aftermath_core::application::{Compare, Output, Row, View};
 use aftermath_record::record::Counts;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -42,14 +44,17 @@ pub struct Differences {
     pub wrong: Vec<WrongRow>,
     /// These are whole rows, since a key that no run should have explains little.
     pub unexpected: Vec<Row>,
+    /// The rows whose generated values are not linked as they should be. They count as wrong.
+    pub links: Vec<BrokenLink>,
     /// The rows that the output has.
     pub delivered: u64,
 }
 
 impl Differences {
     /// Compares an output with its right results, of which there is at least one.
-    pub fn of(view: &View, observed: &Keyed, right: &[Keyed]) -> Differences {
-        let keys: BTreeSet<&Row> = right.iter().chain([observed]).flat_map(Keyed::keys).collect();
+    pub fn of(view: &View, observed: &Keyed, right: &[&Keyed]) -> Differences {
+        let keys: BTreeSet<&Row> =
+            right.iter().copied().chain([observed]).flat_map(Keyed::keys).collect();
         let mut found = Differences { delivered: size(observed), ..Differences::default() };
         for key in keys {
             let rows = observed.get(key).map_or(&[][..], Vec::as_slice);
@@ -74,14 +79,40 @@ impl Differences {
         if view.compare == Compare::Multiset {
             found.add_rows_lost_in_every_version(observed, right);
         }
+        found.pair_by_generated_cells(view);
         found
+    }
+
+    /// Without a key, a row that lacks a generated value would be one lost and one unexpected row.
+    fn pair_by_generated_cells(&mut self, view: &View) {
+        let unmasked = |row: &Row| {
+            let mut rest = row.clone();
+            rest.retain(|column, _| !view.masks.contains_key(column));
+            rest
+        };
+        let mut lost: Keyed = Keyed::new();
+        for row in self.lost.iter().filter(|row| view.is_keyless(row) && !view.masks.is_empty()) {
+            lost.entry(unmasked(row)).or_default().push(row.clone());
+        }
+        for observed in std::mem::take(&mut self.unexpected) {
+            let key = unmasked(&observed);
+            let Some(expected) = lost.get_mut(&key).and_then(Vec::pop) else {
+                self.unexpected.push(observed);
+                continue;
+            };
+            let place = self.lost.iter().position(|row| *row == expected).expect("it is lost");
+            self.lost.remove(place);
+            let key = if key.is_empty() { expected.clone() } else { key };
+            self.wrong.push(WrongRow { key, observed, expected });
+        }
     }
 
     /// In a multiset, a row whose value depends on a doubtful input has another key in each right
     /// result, so none of those keys is owed. The output must still have one of them.
-    fn add_rows_lost_in_every_version(&mut self, observed: &Keyed, right: &[Keyed]) {
+    fn add_rows_lost_in_every_version(&mut self, observed: &Keyed, right: &[&Keyed]) {
         let Some(smallest) = right.iter().min_by_key(|result| size(result)) else { return };
-        let accounted = self.delivered + self.lost.len() as u64 - self.duplicates.len() as u64;
+        let accounted =
+            (self.delivered + self.lost.len() as u64).saturating_sub(self.duplicates.len() as u64);
         let deficit = size(smallest).saturating_sub(accounted) as usize;
         let absent = smallest.keys().filter(|key| !observed.contains_key(*key));
         let absent: Vec<Row> = absent.filter(|key| !self.lost.contains(key)).cloned().collect();
@@ -90,12 +121,26 @@ impl Differences {
 
     /// The number of rows that differ.
     pub fn count(&self) -> usize {
-        self.lost.len() + self.duplicates.len() + self.wrong.len() + self.unexpected.len()
+        self.lost.len() + self.duplicates.len() + self.other_values()
     }
 
-    /// Whether a row has values that no right result has.
-    pub fn has_other_values(&self) -> bool {
-        !self.wrong.is_empty() || !self.unexpected.is_empty()
+    /// The number of those that the guarantee of an output forbids.
+    pub fn violations(&self, output: &Output) -> usize {
+        let claim = output.claims.guarantee();
+        let lost = if claim.gap { 0 } else { self.lost.len() };
+        let duplicates = if claim.duplicates { 0 } else { self.duplicates.len() };
+        lost + duplicates + self.other_values()
+    }
+
+    fn other_values(&self) -> usize {
+        self.wrong.len() + self.unexpected.len() + self.links.len()
+    }
+
+    /// The part that stands if work is pending. A row that is missing or has another value may still
+    /// become right.
+    pub fn while_pending(&self) -> Differences {
+        let duplicates = self.duplicates.clone();
+        Differences { duplicates, delivered: self.delivered, ..Differences::default() }
     }
 
     pub fn counts(&self) -> Counts {
@@ -109,7 +154,7 @@ impl Differences {
             unique,
             lost,
             duplicates,
-            wrong: self.wrong.len() as u64,
+            wrong: (self.wrong.len() + self.links.len()) as u64,
             unexpected,
             ..Counts::default()
         }
@@ -121,7 +166,7 @@ pub fn differing_columns<'a>(one: &'a Row, other: &'a Row) -> BTreeSet<&'a Strin
     one.keys().chain(other.keys()).filter(|column| one.get(*column) != other.get(*column)).collect()
 }
 
-/// The number of rows.
+/// The number of rows, without the fields beside a list.
 pub fn size(rows: &Keyed) -> u64 {
-    rows.values().map(|copies| copies.len() as u64).sum()
+    rows.iter().filter(|(key, _)| !is_beside(key)).map(|(_, copies)| copies.len() as u64).sum()
 }

@@ -42,7 +42,7 @@ pub fn collect(spec: &ClusterSpec, run: &Recorded, expectation: &Expectation) ->
         harness_failure: None,
         cut_at_limit: None,
         system_failures: run.ended.iter().map(|end| ended(run, end)).collect(),
-        reference_problem: expectation.views.iter().find_map(|view| view.clone().err()),
+        reference_problem: expectation.shape.views.iter().find_map(|view| view.clone().err()),
         reference_is_partial: false,
         is_history: false,
         accepted: acknowledged.count() as u64,

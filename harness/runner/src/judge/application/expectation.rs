@@ -2,6 +2,7 @@
 
 use super::columns::stable_view;
 use super::references::{References, final_rows};
+use super::shape::Shape;
 use super::wording;
 use crate::plan::application::Variation;
 use aftermath_core::application::cells::{is_beside, is_count};
@@ -17,8 +18,7 @@ const AFTER_LAST_ROW_NS: Nanos = 500 * MILLISECOND;
 pub struct Expectation {
     /// The run of the scenario as it is written.
     pub plain: Arc<Recorded>,
-    /// For each output, the part that is compared, or else the reason why none can be.
-    pub views: Vec<Result<View, String>>,
+    pub shape: Shape,
     /// What the servers hold at the end of a run without faults.
     pub normal_holdings: Holdings,
 }
@@ -36,7 +36,8 @@ impl Expectation {
         }
         let mut normal_holdings = plain.application.holdings.clone();
         normal_holdings.merge(shifted.application.holdings.clone());
-        Ok(Expectation { plain, views, normal_holdings })
+        let shape = Shape::new(&application.outputs, views, [Arc::clone(&plain), shifted]);
+        Ok(Expectation { plain, shape, normal_holdings })
     }
 
     /// Tells a run which rows to wait for, and lets its load cover all work on the inputs.
@@ -44,8 +45,11 @@ impl Expectation {
         let length_ns = &mut plan.workload.length_ns;
         *length_ns = (self.last_row_ns() + AFTER_LAST_ROW_NS).max(*length_ns);
         let own = plan.application.as_mut().expect("it is the plan of an application");
+        let sent = self.plain.application.sent.iter().enumerate();
+        own.rejected =
+            sent.filter(|(_, sent)| sent.is_rejected).map(|(message, _)| message).collect();
         own.normal_holdings = self.normal_holdings.clone();
-        for (output, view) in self.views.iter().enumerate() {
+        for (output, view) in self.shape.views.iter().enumerate() {
             own.goals[output] = view.as_ref().ok().map(|view| Goal {
                 rows: view.reduce(final_rows(&self.plain, output)),
                 view: view.clone(),
@@ -89,7 +93,7 @@ fn view_of(
     if let Some(why) = other_rejections(plain, shifted) {
         return Err(why);
     }
-    let view = stable_view(&written, &log.rows, final_rows(shifted, number))?;
+    let view = stable_view(&written, &[&log.rows, final_rows(shifted, number)])?;
     if is_unchanged(&view, log) {
         return Err(format!(
             "is the same before and after the inputs, so no loss could be detected{}",

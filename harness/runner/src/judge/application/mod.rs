@@ -3,26 +3,37 @@
 //! | question | file |
 //! |---|---|
 //! | Which rows should each output have? | `expectation` |
-//! | Which columns can be compared? | `columns` |
+//! | How is each output compared? | `shape`, with `columns` and `row_numbers` |
+//! | What is compared of one run? | `state` |
 //! | Which rows are lost, duplicated or wrong? | `differences` |
+//! | Which rows must share a generated value? | `links` |
 //! | Which inputs may have taken effect, and how often? | `copies` |
-//! | Which results do those inputs allow? | `outcomes` |
-//! | Does anything but the fault explain a difference? | `comparison` |
+//! | Does one run without faults explain all outputs? | `explanation` |
+//! | Does anything but the fault explain a difference? | `excuses` |
+//! | In which order are those asked? | `comparison` |
+//! | What does a difference mean for the inputs? | `causes`, with `mentions` |
 //! | When were the rows of an output due, and when did they come? | `timing` |
 //! | What did one output show? | `output` |
 //! | What is missing for the run to hold? | `evidence` |
 //! | What does an input cost? | `cost` |
 
+mod causes;
 mod columns;
 mod comparison;
 mod copies;
 mod cost;
 mod differences;
 mod evidence;
+mod excuses;
 mod expectation;
-mod outcomes;
+mod explanation;
+mod links;
+mod mentions;
 mod output;
 mod references;
+mod row_numbers;
+mod shape;
+mod state;
 mod timing;
 mod wording;
 
@@ -42,6 +53,7 @@ use aftermath_record::record::{Claimed, Counts, Fault, Guarantee, Record, Time};
 use aftermath_record::words;
 use comparison::Comparison;
 use output::Judged;
+use std::collections::BTreeMap;
 
 /// A run of an application, with its reference runs.
 pub struct ApplicationRun<'a> {
@@ -66,10 +78,12 @@ pub fn record(judged: &ApplicationRun, id: RunId) -> Record {
     let mut evidence = match observed_run {
         Ok((_, expectation)) => {
             let mut evidence = evidence::collect(spec, recorded, expectation);
-            let outputs = judge_outputs(judged, recorded, expectation, &faults);
-            let doubts = outputs.iter().filter_map(|output| output.doubt.clone());
-            let doubts: Vec<String> =
-                doubts.filter(|doubt| evidence.reference_problem.as_ref() != Some(doubt)).collect();
+            let is_pending = evidence::is_pending(recorded, expectation);
+            let references = judged.references;
+            let comparison =
+                Comparison { application, run: recorded, expectation, references, is_pending };
+            let (outputs, mut doubts) = judge_outputs(&comparison, &faults, &mut section);
+            doubts.retain(|doubt| evidence.reference_problem.as_ref() != Some(doubt));
             evidence.undecided.extend(doubts);
             let (counts, held): (Vec<u64>, _) =
                 evidence::held_work(recorded, expectation).into_iter().unzip();
@@ -89,7 +103,10 @@ pub fn record(judged: &ApplicationRun, id: RunId) -> Record {
     evidence.delivered = evidence.delivered.max(counts.expected);
     let claimed = strictest_claim(application);
     let settles = !matches!(evidence.after_healing, AfterHealing::Never(_));
-    let violations: Vec<_> = history.violations().map(history::finding).collect();
+    let mut violations: Vec<_> = history.violations().map(history::finding).collect();
+    if let Some(last) = violations.last_mut() {
+        last.text.extend(section.causes.iter().map(|cause| format!("; {cause}")));
+    }
     let is_broken = !violations.is_empty() || !evidence.system_failures.is_empty() || !settles;
     let idle = run
         .case
@@ -141,43 +158,51 @@ fn inputs(application: &Application, sent: &[Sent]) -> section::Application {
     section::Application {
         offered: application.messages.len() as u64,
         acknowledged: count(|message| message.acknowledged_ns.is_some()),
-        resent: count(was_resent),
+        resent: count(|message| message.attempts() > 1),
         redelivered: count(|message| message.redelivered > 0),
         ..section::Application::default()
     }
 }
 
-fn was_resent(message: &Sent) -> bool {
-    let is_answered = message.acknowledged_ns.is_some() || message.is_rejected;
-    message.unknown + u32::from(is_answered) > 1
-}
-
+/// Judges each output, and enters the causes and remedies into the record. Also returns the reasons
+/// why the run cannot hold.
 fn judge_outputs(
-    judged: &ApplicationRun,
-    run: &Recorded,
-    expectation: &Expectation,
+    comparison: &Comparison,
     faults: &[Fault],
-) -> Vec<Judged> {
-    let is_pending = evidence::is_pending(run, expectation);
-    // The probe is resent even if its input says not to, and no guarantee covers that.
-    let application = judged.application;
-    let mut messages = application.messages.iter().zip(&run.application.sent);
-    let has_own_resend = messages
-        .any(|(message, sent)| was_resent(sent) && !application.inputs[message.input].resends);
-    let mut outputs = Vec::new();
-    for (number, output) in judged.application.outputs.iter().enumerate() {
-        let plain = &expectation.plain;
-        let comparison = Comparison {
-            output,
-            number,
-            is_end_to_end: output.is_end_to_end && !has_own_resend,
-            run,
-            plain,
-            references: judged.references,
-        };
-        outputs.push(output::judge(&comparison, &expectation.views[number], faults, is_pending));
+    section: &mut section::Application,
+) -> (Vec<Judged>, Vec<String>) {
+    let outputs = comparison.outputs();
+    let mut results = BTreeMap::new();
+    let mut together = Vec::new();
+    let mut groups = Vec::new();
+    for (number, output) in outputs.iter().enumerate() {
+        match output::obstacle(comparison, number) {
+            Some(why) => _ = results.insert(number, Err(why)),
+            None if output.is_independent => groups.push(vec![number]),
+            None => together.push(number),
+        }
     }
-    outputs
+    groups.extend(Some(together).filter(|group| !group.is_empty()));
+    let mut doubts = Vec::new();
+    for group in groups {
+        match comparison.explain(&group) {
+            Ok(explained) => {
+                results.extend(group.into_iter().zip(explained.outputs.into_iter().map(Ok)));
+                section.causes.extend(explained.causes);
+                section.remedies.extend(explained.remedies);
+                doubts.extend(explained.doubt);
+            }
+            Err(why) => {
+                let why = format!("rows differ, and the run that could explain that failed: {why}");
+                results.extend(group.into_iter().map(|number| (number, Err(why.clone()))));
+            }
+        }
+    }
+    let judge = |(number, compared)| output::judge(comparison, number, compared, faults);
+    let judged: Vec<Judged> = results.into_iter().map(judge).collect();
+    let of_outputs = judged.iter().filter_map(|output| output.doubt.clone());
+    let doubts = words::distinct(of_outputs.chain(doubts));
+    (judged, doubts)
 }
 
 /// Enters the outputs into the record, whose own numbers are their sums and their longest times.

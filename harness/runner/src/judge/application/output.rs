@@ -5,11 +5,12 @@ use super::differences::Differences;
 use super::timing::{Times, Timing, as_lower_bound};
 use super::wording;
 use crate::judge::history::longest;
-use aftermath_core::application::{Row, View};
+use aftermath_core::application::Row;
 use aftermath_record::application::Output;
 use aftermath_record::history::{Anomaly, kind};
 use aftermath_record::record::{Counts, Fault, Guarantee, Time, ValueClass};
 use aftermath_record::words::plural;
+use std::collections::BTreeSet;
 
 /// The most keys that an anomaly names.
 const NAMED_MAX: usize = 5;
@@ -24,15 +25,16 @@ pub struct Judged {
     pub doubt: Option<String>,
 }
 
-/// `view` is the part of the output that can be compared. If work `is_pending`, a row that is missing
-/// or has another value may still become right, and only a duplicate is certain.
+/// `compared` is the result of the output with this index, or why it has none.
 pub fn judge(
     comparison: &Comparison,
-    view: &Result<View, String>,
+    number: usize,
+    compared: Result<Compared, String>,
     faults: &[Fault],
-    is_pending: bool,
 ) -> Judged {
-    let Comparison { output, number, run, plain, .. } = *comparison;
+    let Comparison { run, expectation, is_pending, .. } = *comparison;
+    let output = &comparison.outputs()[number];
+    let plain = &*expectation.plain;
     let claimed = output.claims.guarantee();
     let mut judged = Judged {
         result: Output {
@@ -51,7 +53,7 @@ pub fn judge(
         times: vec![Times::default(); faults.len()],
         doubt: None,
     };
-    let Compared { view, mut differences, from_resends, doubt } = match compare(comparison, view) {
+    let Compared { view, mut differences, from_resends, doubt } = match compared {
         Ok(compared) => compared,
         Err(why) => return Judged { doubt: Some(why), ..judged },
     };
@@ -64,7 +66,7 @@ pub fn judge(
             unexpected: 0,
             ..counts
         };
-        differences = Differences { duplicates: differences.duplicates, ..Differences::default() };
+        differences = differences.while_pending();
     }
     let timing =
         Timing { view: &view, number, period_ns: output.period_ns, run, plain, is_pending };
@@ -77,12 +79,14 @@ pub fn judge(
     }
     judged.anomalies = anomalies(&output.name, &differences, &claimed);
     judged.doubt = doubt.map(|why| format!("the output `{}` {why}", output.name));
-    let left_out = view.left_out.iter().filter(|column| !output.ignore.contains(column));
+    let hidden = view.left_out.iter().chain(view.masks.keys());
+    let hidden = hidden.filter(|column| !output.ignore.contains(column));
+    let left_out: BTreeSet<&str> = hidden.map(|column| wording::column(column)).collect();
     judged.result = Output {
         observed: (!is_pending && judged.doubt.is_none()).then(|| observed(&counts, &claimed)),
         counts: Some(counts),
         from_resends,
-        left_out: left_out.cloned().collect(),
+        left_out: left_out.into_iter().map(String::from).collect(),
         downtime: longest(&judged.times.iter().map(|times| times.downtime).collect::<Vec<_>>()),
         recovery_time: longest(
             &judged.times.iter().map(|times| times.recovery).collect::<Vec<_>>(),
@@ -93,19 +97,17 @@ pub fn judge(
     judged
 }
 
-fn compare(comparison: &Comparison, view: &Result<View, String>) -> Result<Compared, String> {
-    let name = &comparison.output.name;
-    let view = view.as_ref().map_err(String::clone)?;
-    let log = &comparison.run.application.outputs[comparison.number];
+/// Why an output of a run cannot be compared, if it cannot.
+pub fn obstacle(comparison: &Comparison, number: usize) -> Option<String> {
+    let name = &comparison.outputs()[number].name;
+    let log = &comparison.run.application.outputs[number];
+    if let Err(why) = &comparison.expectation.shape.views[number] {
+        return Some(why.clone());
+    }
     if let Some(omission) = &log.omission {
-        return Err(format!("the output `{name}` {omission}; {}", wording::READ_ALL_PAGES));
+        return Some(format!("the output `{name}` {omission}; {}", wording::READ_ALL_PAGES));
     }
-    if let Some(why) = &log.error {
-        return Err(format!("the output `{name}` could not be read at the end: {why}"));
-    }
-    comparison.compare(view).map_err(|why| {
-        format!("the output `{name}` differs, and the run that could explain that failed: {why}")
-    })
+    log.error.as_ref().map(|why| format!("the output `{name}` could not be read at the end: {why}"))
 }
 
 /// The guarantee that these counts amount to.
@@ -121,11 +123,13 @@ pub fn observed(counts: &Counts, claimed: &Guarantee) -> Guarantee {
 
 fn anomalies(name: &str, found: &Differences, claimed: &Guarantee) -> Vec<Anomaly> {
     let of_keys = |kind, keys: &[Row]| anomaly(name, kind, keys.iter().map(wording::row).collect());
+    let links = found.links.iter().map(|link| link.text.clone());
+    let wrong = found.wrong.iter().map(wording::wrong_row).chain(links);
     let all = [
         of_keys(kind::LOST, &found.lost).map(|lost| Anomaly { allowed: claimed.gap, ..lost }),
         of_keys(kind::DUPLICATED, &found.duplicates)
             .map(|duplicated| Anomaly { allowed: claimed.duplicates, ..duplicated }),
-        anomaly(name, kind::WRONG, found.wrong.iter().map(wording::wrong_row).collect()),
+        anomaly(name, kind::WRONG, wrong.collect()),
         of_keys(kind::UNEXPECTED, &found.unexpected),
     ];
     all.into_iter().flatten().collect()

@@ -82,9 +82,15 @@ impl Timing<'_> {
     fn arrivals(&self, run: &Recorded) -> BTreeMap<Row, Vec<Arrival>> {
         let mut by_key: BTreeMap<Row, Vec<Arrival>> = BTreeMap::new();
         for change in self.log(run).changes.iter().filter(|change| change.at_ns > 0) {
-            for row in &change.rows {
-                let arrival = Arrival { at_ns: change.at_ns, row: self.view.project(row) };
-                by_key.entry(self.view.key_of(row)).or_default().push(arrival);
+            // One poll may show several updates of a key, and each is an arrival.
+            for row in change.rows.chunks(1).flat_map(|row| self.view.reduce(row)) {
+                let arrivals = by_key.entry(self.view.key_of(&row)).or_default();
+                // A row with a list comes again with each new element, and brings the old ones along.
+                let is_known = !self.view.lists.is_empty()
+                    && arrivals.last().is_some_and(|last| last.row == row);
+                if !is_known {
+                    arrivals.push(Arrival { at_ns: change.at_ns, row });
+                }
             }
         }
         by_key
@@ -96,7 +102,7 @@ impl Timing<'_> {
         let observed = self.arrivals(self.run);
         let normal = self.arrivals(self.plain);
         let missing = if self.is_pending { Fate::Pending } else { Fate::Lost };
-        let final_rows = &self.log(self.plain).rows;
+        let final_rows = self.view.reduce(&self.log(self.plain).rows);
         let lasting: BTreeSet<Row> = final_rows.iter().map(|row| self.view.key_of(row)).collect();
         let mut sent = self.run.application.sent.iter().zip(&self.plain.application.sent);
         let has_all_inputs = sent

@@ -3,8 +3,10 @@
 use super::differences::{WrongRow, differing_columns};
 use crate::judge::history::shorten;
 use aftermath_core::application::Row;
-use aftermath_core::application::cells::is_beside;
-use aftermath_record::words::list;
+use aftermath_core::application::cells::{CALL_NUMBER, is_beside};
+use aftermath_core::application::lists::INHERITED;
+use aftermath_core::application::masks::ANY;
+use aftermath_record::words::{distinct, list};
 
 /// The advice for an output that shows only some of its pages.
 pub const READ_ALL_PAGES: &str =
@@ -18,24 +20,52 @@ pub fn row(row: &Row) -> String {
     if is_beside(row) {
         return "the response as a whole".to_string();
     }
+    // A generated value says nothing about which row is meant.
+    let is_telling = |text: &String| text != ANY || row.values().all(|text| text == ANY);
+    let cells = row.iter().filter(|(_, text)| is_telling(text));
     let cells: Vec<String> =
-        row.iter().map(|(column, text)| format!("{column} = {text}")).collect();
+        cells.map(|(name, text)| format!("{} = {text}", column(name))).collect();
     shorten(cells.join(", "))
+}
+
+/// The name of a column as the user knows it.
+pub fn column(name: &str) -> &str {
+    match name.trim_start_matches(INHERITED) {
+        CALL_NUMBER => "the number of the call",
+        own => own,
+    }
 }
 
 /// "`id` and `created`".
 pub fn columns<'a>(names: impl IntoIterator<Item = &'a String>) -> String {
-    list(names.into_iter().map(|name| format!("`{name}`")).collect())
+    list(distinct(names.into_iter().map(|name| format!("`{}`", column(name)))))
 }
 
 /// "total is 12 instead of 7 for customer = ann".
 pub fn wrong_row(wrong: &WrongRow) -> String {
     let WrongRow { key, observed, expected } = wrong;
-    let text = |row: &Row, name| row.get(name).map_or("null", String::as_str).to_string();
+    let text = |row: &Row, name| match row.get(name).map(String::as_str) {
+        None => "null".to_string(),
+        Some("") => "empty".to_string(),
+        Some(ANY) => "set".to_string(),
+        Some(text) => text.to_string(),
+    };
     let clauses = differing_columns(observed, expected).into_iter().map(|name| {
-        format!("{name} is {} instead of {}", text(observed, name), text(expected, name))
+        format!("{} is {} instead of {}", column(name), text(observed, name), text(expected, name))
     });
     format!("{} for {}", shorten(list(clauses.collect())), row(key))
+}
+
+/// The words of a name in small letters, whether it joins them with signs or with capitals.
+pub fn words_in(name: &str) -> Vec<String> {
+    let mut spaced = String::new();
+    for letter in name.chars() {
+        if letter.is_uppercase() && spaced.ends_with(char::is_lowercase) {
+            spaced.push(' ');
+        }
+        spaced.push(if letter.is_alphabetic() { letter } else { ' ' });
+    }
+    spaced.split_whitespace().map(str::to_lowercase).collect()
 }
 
 /// A count with a phrase of the servers' holdings, which is written for several items: "1 item in

@@ -37,6 +37,7 @@ pub fn read(entry: &Entry, spec: &ClusterSpec) -> Option<Output> {
         claims: table.guarantee,
         is_end_to_end: table.end_to_end,
         is_ordered: table.ordered,
+        is_independent: table.independent,
         not_pending: table.not_pending,
         period_ns: table.every.map_or(default_period_ns, Positive::ns),
     };

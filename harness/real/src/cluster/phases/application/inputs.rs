@@ -106,7 +106,7 @@ impl Sender {
                 Delivery::Acknowledged => {
                     return Ok(Sent { acknowledged_ns: Some(progress.run.now_ns()), ..sent });
                 }
-                Delivery::Rejected(why) => {
+                Delivery::Rejected(why) | Delivery::Conflict(why) => {
                     return Ok(Sent { is_rejected: true, error: Some(why), ..sent });
                 }
                 Delivery::NotDelivered(why) => (why, true),
@@ -124,9 +124,9 @@ impl Sender {
             if !may_repeat || (!tried_for.is_zero() && tried_for >= patience) {
                 if may_repeat && !self.has_given_up {
                     progress.run.note(format!(
-                        "the input `{}` gave up a message that still failed long after the faults had \
-                         healed, so no rows are expected for it; later inputs waited for it, \
-                         which counts as downtime; its last error was: {why}",
+                        "the input `{}` put off a message that still failed after the faults had \
+                         healed; later inputs had waited for it, which counts as downtime; its \
+                         error was: {why}",
                         self.input_of(message).name
                     ));
                 }
@@ -138,14 +138,16 @@ impl Sender {
     }
 
     /// Sends a message once, and adds the attempt to the history.
-    fn attempt(&self, message: usize, is_redelivery: bool) -> Result<Delivery> {
+    pub fn attempt(&self, message: usize, is_redelivery: bool) -> Result<Delivery> {
         let run = self.progress.run;
         let invoked_ns = run.now_ns();
         let delivery = ask(run, SENDER, Request::Send { message, is_redelivery })?
             .unwrap_or_else(Delivery::Unknown);
         let outcome = match &delivery {
             Delivery::Acknowledged => Outcome::Ok(Value::Null),
-            Delivery::NotDelivered(why) | Delivery::Rejected(why) => Outcome::Fail(why.clone()),
+            Delivery::NotDelivered(why) | Delivery::Rejected(why) | Delivery::Conflict(why) => {
+                Outcome::Fail(why.clone())
+            }
             Delivery::Unknown(why) => Outcome::Unknown(why.clone()),
         };
         let call = Call {

@@ -20,6 +20,7 @@
 //! | `progress` | what the threads of these phases share |
 //! | `warm_up` | takes the application from its start until it can take inputs |
 //! | `inputs` | sends the inputs, again and again if it must |
+//! | `refusals` | sends the refused ones again after the faults |
 //! | `outputs` | polls and reads the outputs |
 //! | `settle` | decides when the run has waited long enough |
 
@@ -27,6 +28,7 @@ mod ask;
 mod inputs;
 mod outputs;
 mod progress;
+mod refusals;
 mod settle;
 mod warm_up;
 
@@ -69,6 +71,7 @@ pub fn execute(progress: &'static Progress) -> Result<()> {
     }
     run.is_waiting_out.store(true, Ordering::SeqCst);
     sender.send_probe()?;
+    refusals::send_again(progress, &sender)?;
     settle::settle(progress)
 }
 

@@ -105,7 +105,7 @@ fn await_rows(progress: &Progress) -> Result<bool> {
     }
 }
 
-fn has_met_goals(progress: &Progress) -> bool {
+pub fn has_met_goals(progress: &Progress) -> bool {
     let recorded = progress.run.recorded.lock();
     let mut outputs = recorded.application.outputs.iter().zip(&progress.plan.goals);
     outputs.all(|(log, goal)| log.error.is_none() && goal.iter().all(|goal| goal.is_met(&log.rows)))

@@ -1,0 +1,224 @@
+//! Hides the parts of a cell that a program generates anew in each run, and keeps the rest.
+//!
+//! | cell | mask | is compared as | has the values |
+//! |---|---|---|---|
+//! | `2027-01-01T10:00:00Z` | `Ids` | `*` | none: a time is never linked |
+//! | `/orders/0f8fad5b-d9cb-469f-a165-70867728950e/ship` | `Ids` | `/orders/*/ship` | the UUID |
+//! | `INV-2027-0042` | `Numbers`, keeping the first | `INV-2027-*` | `42` |
+//! | `x7Kp2` | `Whole` | `*` | `x7Kp2` |
+//! | `pending`, or an empty text | any | itself | none |
+
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
+
+/// What stands in the place of a generated value.
+pub const ANY: &str = "*";
+
+/// What programs write for a value that they do not have yet, in small letters.
+const PLACEHOLDERS: &[&str] = &[
+    "",
+    "-",
+    "-1",
+    "0",
+    "[]",
+    "false",
+    "n/a",
+    "nil",
+    "none",
+    "null",
+    "pending",
+    "undefined",
+    "unknown",
+    "{}",
+];
+
+const UUID: &str = "xxxxxxxx-xxxx-xxxx-xxxx-xxxxxxxxxxxx";
+const NIL_UUID: &str = "00000000-0000-0000-0000-000000000000";
+
+/// The starts of dates and times. The dates 0001-01-01 and 1970-01-01 stand for no date.
+const TIMES: &[&str] = &["2ddd-dd-dd", "2ddd/dd/dd", "dd:dd", "d:dd:dd"];
+
+/// The digits of a Unix time in s, ms, µs and ns.
+const UNIX_TIME_LENGTHS: [usize; 4] = [10, 13, 16, 19];
+
+/// The shortest words that are taken for random ids: of hexadecimal digits, and of any letters.
+const HEX_LENGTH_MIN: usize = 12;
+const TOKEN_LENGTH_MIN: usize = 16;
+
+/// The most letters of a unit after a number, as in `12ms`.
+const UNIT_LENGTH_MAX: usize = 2;
+
+/// The parts of a cell that are generated. Each mask hides more than the one before it.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub enum Mask {
+    /// The times and the ids that can be recognised by their form.
+    Ids,
+    /// Those, and all numbers except the ones at these places, counted from 0.
+    Numbers { kept: BTreeSet<usize> },
+    /// The whole cell, unless it is a placeholder.
+    Whole,
+}
+
+/// A cell under a mask.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub struct Masked {
+    pub text: String,
+    /// The hidden values that may also occur in another cell, in their order.
+    pub values: Vec<String>,
+}
+
+/// A generated part at the start of a text, with its length in bytes.
+enum Part {
+    Time(usize),
+    Id(usize),
+}
+
+impl Mask {
+    pub fn apply(&self, cell: &str) -> Masked {
+        match self {
+            Mask::Ids => mask_parts(cell, None),
+            Mask::Numbers { kept } => mask_parts(cell, Some(kept)),
+            Mask::Whole if PLACEHOLDERS.contains(&cell.to_lowercase().as_str()) => {
+                Masked { text: cell.to_string(), values: Vec::new() }
+            }
+            Mask::Whole => Masked { text: ANY.to_string(), values: vec![cell.to_string()] },
+        }
+    }
+}
+
+/// `kept_numbers` is `None` if all numbers are kept.
+fn mask_parts(cell: &str, kept_numbers: Option<&BTreeSet<usize>>) -> Masked {
+    let mut masked = Masked::default();
+    let mut numbers = 0;
+    let mut at = 0;
+    while let Some(first) = cell[at..].chars().next() {
+        let rest = &cell[at..];
+        let starts_word = !cell[..at].ends_with(char::is_alphanumeric);
+        let (length, is_hidden) = match starts_word.then(|| generated_part(rest)).flatten() {
+            Some(Part::Time(length)) => (length, true),
+            Some(Part::Id(length)) => {
+                masked.values.push(rest[..length].to_string());
+                (length, true)
+            }
+            None if first.is_ascii_digit() || (at == 0 && starts_like(rest, "-d")) => {
+                let length = number_length(rest);
+                let is_hidden = kept_numbers.is_some_and(|kept| !kept.contains(&numbers));
+                numbers += 1;
+                if is_hidden && let Ok(integer) = rest[..length].parse::<i128>() {
+                    masked.values.push(integer.to_string());
+                }
+                (length, is_hidden)
+            }
+            None if rest.starts_with(NIL_UUID) => (NIL_UUID.len(), false),
+            None => (first.len_utf8(), false),
+        };
+        masked.text.push_str(if is_hidden { ANY } else { &rest[..length] });
+        at += length;
+    }
+    masked
+}
+
+fn generated_part(text: &str) -> Option<Part> {
+    if starts_like(text, UUID) {
+        return (!text.starts_with(NIL_UUID)).then_some(Part::Id(UUID.len()));
+    }
+    if TIMES.iter().any(|time| starts_like(text, time)) {
+        let length = length_of(text, |c| c.is_ascii_digit() || "-/:.+TZ".contains(c));
+        return Some(Part::Time(text[..length].trim_end_matches(['-', '/', ':', '.']).len()));
+    }
+    let digits = length_of(text, |c| c.is_ascii_digit());
+    let word = length_of(text, |c| c.is_ascii_alphanumeric());
+    if UNIX_TIME_LENGTHS.contains(&digits) && digits == word && ("17".."21").contains(&&text[..2]) {
+        let end =
+            digits + 1 + length_of(text.get(digits + 1..).unwrap_or(""), |c| c.is_ascii_digit());
+        return Some(match &text[digits..] {
+            rest if starts_like(rest, ".d") => Part::Time(end),
+            // The entries of a Redis stream have a time and a counter as their id.
+            rest if starts_like(rest, "-d") => Part::Id(end),
+            _ => Part::Time(digits),
+        });
+    }
+    // An id in base64url has `-` and `_` at random places.
+    let joined = &text[..length_of(text, |c| c.is_ascii_alphanumeric() || "-_".contains(c))];
+    let has_both_cases = joined.contains(char::is_uppercase) && joined.contains(char::is_lowercase);
+    if has_both_cases && joined.len() >= TOKEN_LENGTH_MIN {
+        return Some(Part::Id(joined.len()));
+    }
+    let is_hex = text[..word].bytes().all(|byte| byte.is_ascii_hexdigit());
+    (word >= if is_hex { HEX_LENGTH_MIN } else { TOKEN_LENGTH_MIN }).then_some(Part::Id(word))
+}
+
+/// The length of the number at the start of a text, with its fraction, its exponent and its unit.
+fn number_length(text: &str) -> usize {
+    let digits_from = |start: usize| start + length_of(&text[start..], |c| c.is_ascii_digit());
+    let mut end = digits_from(1);
+    for joint in [".", "e-", "e+"] {
+        if text[end..].strip_prefix(joint).is_some_and(|rest| starts_like(rest, "d")) {
+            end = digits_from(end + joint.len());
+        }
+    }
+    let unit = &text[end..end + length_of(&text[end..], char::is_alphanumeric)];
+    let is_unit = unit.chars().count() <= UNIT_LENGTH_MAX && unit.ends_with('s');
+    if is_unit { end + unit.len() } else { end }
+}
+
+/// Whether a text starts with a form in which `d` is any digit, and `x` any hexadecimal one.
+fn starts_like(text: &str, form: &str) -> bool {
+    text.len() >= form.len()
+        && text.bytes().zip(form.bytes()).all(|(byte, wanted)| match wanted {
+            b'd' => byte.is_ascii_digit(),
+            b'x' => byte.is_ascii_hexdigit(),
+            _ => byte == wanted,
+        })
+}
+
+/// The bytes of the longest start of a text whose characters all fit.
+fn length_of(text: &str, fits: impl Fn(char) -> bool) -> usize {
+    text.find(|c| !fits(c)).unwrap_or(text.len())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const AN_ID: &str = "0f8fad5b-d9cb-469f-a165-70867728950e";
+
+    #[track_caller]
+    fn assert_masked(mask: &Mask, cell: &str, text: &str, values: &[&str]) {
+        let masked = mask.apply(cell);
+        assert_eq!((&*masked.text, masked.values.join(" ")), (text, values.join(" ")), "{cell}");
+    }
+
+    #[test]
+    fn times_and_ids_are_known_by_their_form() {
+        for time in ["2027-01-01T10:00:00.5+01:00", "1798758001", "1798758001.25", "10:00"] {
+            assert_masked(&Mask::Ids, time, "*", &[]);
+        }
+        assert_masked(&Mask::Ids, "paid 5 at 2027-01-01 10:00:00.", "paid 5 at * *.", &[]);
+        assert_masked(&Mask::Ids, &format!("/orders/{AN_ID}/ship"), "/orders/*/ship", &[AN_ID]);
+        for id in ["1798758001000-1", "5f0c3a9b12de", "V1StGXR8_Z5jdHi6B-myT"] {
+            assert_masked(&Mask::Ids, &format!("job:{id}"), "job:*", &[id]);
+        }
+    }
+
+    #[test]
+    fn numbers_are_hidden_except_at_the_kept_places() {
+        let first_kept = Mask::Numbers { kept: [0].into() };
+        assert_masked(&first_kept, "INV-2027-0042", "INV-2027-*", &["42"]);
+        let all = Mask::Numbers { kept: [].into() };
+        assert_masked(&all, "ch_7 für Zoë", "ch_* für Zoë", &["7"]);
+        for number in ["-1.5", "2e-05", "900µs", "1.2s"] {
+            assert_masked(&all, number, "*", &[]);
+        }
+    }
+
+    #[test]
+    fn a_missing_value_stays_visible() {
+        for cell in ["", "0", "None", NIL_UUID] {
+            assert_masked(&Mask::Ids, cell, cell, &[]);
+        }
+        assert_ne!(Mask::Ids.apply("1970-01-01 00:00:00"), Mask::Ids.apply("2027-01-01 00:00:00"));
+        assert_masked(&Mask::Whole, "None", "None", &[]);
+        assert_masked(&Mask::Whole, "x7Kp2", "*", &["x7Kp2"]);
+    }
+}

@@ -1,0 +1,203 @@
+//! Takes back the differences that a run could also have without a bug. The output is then
+//! inconclusive, because the difference may still be one.
+//!
+//! | the difference may come from | as shown by a run without faults that |
+//! |---|---|
+//! | the order of the inputs, which a crash may change | gets them in reverse |
+//! | several inputs that are handled together | gets them all at once |
+//! | time alone | lasts as long as this run |
+
+use super::comparison::{Compared, Comparison, may_be_by_order};
+use super::differences::{Differences, Keyed, differing_columns, keyed, size};
+use super::references::final_rows;
+use super::shape::Shape;
+use super::state::State;
+use super::wording;
+use crate::plan::application::Variation;
+use aftermath_core::application::{Compare, Row, View};
+use aftermath_core::workload::Recorded;
+use aftermath_systems::protocol::{Nanos, SECOND};
+use std::collections::BTreeSet;
+
+/// A run that outlasts the plain reference run by more than this is checked against a longer one,
+/// whose length is a multiple of this, so that runs can share it, ns.
+const LENGTH_STEP_NS: Nanos = 120 * SECOND;
+
+const BY_ORDER: &str = "differs from the run without faults, in rows that also change with the \
+    order of the inputs; write `ordered = true` if the application must keep that order, and \
+    otherwise `ignore` the columns that depend on it";
+
+const BY_BATCHES: &str = "has the right elements in its lists, but in other lists or in another \
+    order than any run without faults; write `ordered = true` if that is wrong, and otherwise read \
+    one element in each row";
+
+const BY_TIME: &str = "still changes minutes after the last input, even without faults; if rows \
+    come late, raise `drain_within` beyond that, and if they expire, lower it";
+
+pub struct Excuses<'a> {
+    pub comparison: &'a Comparison<'a>,
+    pub shape: &'a Shape,
+    /// The indices of the outputs.
+    pub group: &'a [usize],
+}
+
+impl Excuses<'_> {
+    /// Excuses what it can in each output of the group, whose differences are from the state `right`.
+    ///
+    /// # Errors
+    /// Returns why a reference run that it needs has no result.
+    pub fn apply(&self, outputs: &mut [Compared], right: &State) -> Result<(), String> {
+        for (number, compared) in self.group.iter().copied().zip(outputs) {
+            if self.excuse_order(number, &mut compared.differences)? {
+                compared.doubt = Some(BY_ORDER.to_string());
+            }
+            self.excuse_links(number, compared);
+            self.excuse_batches(number, compared, right);
+            self.excuse_time(number, compared)?;
+        }
+        Ok(())
+    }
+
+    /// The differences of the group's outputs that no other order of the inputs could make.
+    pub fn without_order(&self, differences: &[Differences]) -> Result<Vec<Differences>, String> {
+        let mut rest = differences.to_vec();
+        for (number, found) in self.group.iter().zip(&mut rest) {
+            self.excuse_order(*number, found)?;
+        }
+        Ok(rest)
+    }
+
+    fn view(&self, number: usize) -> &View {
+        self.shape.views[number].as_ref().expect("the group has views")
+    }
+
+    fn rows(&self, number: usize, run: &Recorded) -> Keyed {
+        keyed(self.view(number), final_rows(run, number))
+    }
+
+    /// Returns whether it took back a difference.
+    fn excuse_order(&self, number: usize, found: &mut Differences) -> Result<bool, String> {
+        if !may_be_by_order(&self.comparison.outputs()[number], found) {
+            return Ok(false);
+        }
+        let plain = self.rows(number, &self.comparison.expectation.plain);
+        let reversed = self.rows(number, &*(self.comparison.references)(&Variation::Reversed)?);
+        if plain == reversed {
+            return Ok(false);
+        }
+        let before = found.count();
+        let mut by_order = BTreeSet::new();
+        for (key, rows) in &plain {
+            if let Some(others) = reversed.get(key) {
+                by_order.extend(differing_columns(&rows[0], &others[0]));
+            }
+        }
+        // Another order may also give other keys. In a multiset, that is any row with other values.
+        let copies = |rows: &Keyed, key: &Row| rows.get(key).map_or(0, Vec::len);
+        let moves = |key: &Row| copies(&plain, key) != copies(&reversed, key);
+        found.wrong.retain(|wrong| {
+            !differing_columns(&wrong.observed, &wrong.expected).is_subset(&by_order)
+                && !(self.view(number).is_keyless(&wrong.expected) && moves(&wrong.expected))
+        });
+        if plain.keys().chain(reversed.keys()).any(moves) {
+            let mut replaced = std::mem::take(&mut found.unexpected).len();
+            if size(&plain) != size(&reversed) {
+                found.lost.retain(|key| !moves(key));
+                replaced = 0;
+            }
+            while replaced < found.lost.len()
+                && self.view(number).compare == Compare::Multiset
+                && let Some(position) = found.duplicates.iter().position(moves)
+            {
+                found.duplicates.remove(position);
+                replaced += 1;
+            }
+            // With as many rows in any order, only the losses that nothing replaces are certain.
+            found.lost.truncate(found.lost.len().saturating_sub(replaced));
+        }
+        Ok(found.count() < before)
+    }
+
+    /// A row may point at the one before it, or share the id of its batch with others.
+    fn excuse_links(&self, number: usize, compared: &mut Compared) {
+        let mut variations = vec![(Variation::Backlog, "come at once")];
+        if !self.comparison.outputs()[number].is_ordered {
+            variations.push((Variation::Reversed, "come in another order"));
+        }
+        for (variation, how) in variations {
+            let broken = &mut compared.differences.links;
+            if broken.is_empty() {
+                break;
+            }
+            let Ok(other) = (self.comparison.references)(&variation) else { continue };
+            let states =
+                [&self.comparison.expectation.plain, &other].map(|run| self.shape.state_of(run));
+            for link in self.shape.links.iter().filter(|link| !link.is_kept(&states[0], &states[1]))
+            {
+                if let Some(first) = broken.iter().find(|it| link.slots.contains(&it.slot)) {
+                    compared.doubt = Some(format!(
+                        "has a row whose {}, but such rows also change without a fault if the \
+                         inputs {how}; if that is right, write ignore = [\"{}\"]",
+                        first.text,
+                        wording::column(&first.slot.column)
+                    ));
+                }
+                broken.retain(|it| !link.slots.contains(&it.slot));
+            }
+        }
+    }
+
+    /// The run with a backlog may have had no batch, because the application kept up with it.
+    fn excuse_batches(&self, number: usize, compared: &mut Compared, right: &State) {
+        let output = &self.comparison.outputs()[number];
+        let found = &compared.differences;
+        if output.is_ordered || found.unexpected.is_empty() {
+            return;
+        }
+        let Some(view) = self.shape.as_batches(number) else { return };
+        let elements_of =
+            |rows: Vec<Row>| keyed(&View { masks: Default::default(), ..view.clone() }, &rows);
+        let observed = self.view(number).reduce(final_rows(self.comparison.run, number));
+        let expected = right.rows[number].values().flatten().cloned().collect();
+        let by_elements = Differences::of(&view, &elements_of(observed), &[&elements_of(expected)]);
+        if by_elements.violations(output) == 0 {
+            take_back_all(compared, BY_BATCHES);
+        }
+    }
+
+    /// Whether the output changed later than the plain reference run has watched any input, or has
+    /// lost a row that it had. Otherwise the long wait has changed nothing.
+    fn may_be_by_time(&self, number: usize, compared: &Compared) -> bool {
+        let Comparison { run, expectation, .. } = self.comparison;
+        let view = &compared.view;
+        let changes = &run.application.outputs[number].changes;
+        let watched_ns = expectation.plain.application.quiet_for_ns.unwrap_or(0);
+        let lost = BTreeSet::from_iter(&compared.differences.lost);
+        let mut seen = changes.iter().flat_map(|change| view.reduce(&change.rows));
+        changes.iter().any(|change| change.at_ns > watched_ns)
+            || seen.any(|row| lost.contains(&view.key_of(&row)))
+    }
+
+    /// Takes back all differences if the output changes while a run merely waits, as this one has.
+    fn excuse_time(&self, number: usize, compared: &mut Compared) -> Result<(), String> {
+        let Comparison { run, expectation, references, .. } = self.comparison;
+        if compared.differences.count() == 0
+            || run.length_ns <= expectation.plain.length_ns + LENGTH_STEP_NS
+            || !self.may_be_by_time(number, compared)
+        {
+            return Ok(());
+        }
+        let longer =
+            references(&Variation::Longer(run.length_ns.next_multiple_of(LENGTH_STEP_NS)))?;
+        if self.rows(number, &longer) != self.rows(number, &expectation.plain) {
+            take_back_all(compared, BY_TIME);
+        }
+        Ok(())
+    }
+}
+
+fn take_back_all(compared: &mut Compared, doubt: &str) {
+    let delivered = compared.differences.delivered;
+    compared.differences = Differences { delivered, ..Differences::default() };
+    compared.doubt = Some(doubt.to_string());
+}

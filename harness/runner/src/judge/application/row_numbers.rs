@@ -1,0 +1,60 @@
+//! Finds the columns that only number the rows, such as the rowid of SQLite or a counter in Redis.
+//!
+//! Servers are made to skip their sequences, but these cannot be. So they are equal in the two main
+//! reference runs, and show only in a run with the inputs in reverse.
+
+use super::columns::{Columns, agree, columns_of};
+use aftermath_core::application::{OutputLog, Row, View, counted};
+use std::collections::BTreeSet;
+
+/// One output in the runs that tell its row numbers.
+pub struct Numbering<'a> {
+    pub view: &'a View,
+    pub plain: &'a OutputLog,
+    pub reversed: &'a OutputLog,
+    /// The rows of the run that is judged.
+    pub judged: &'a [Row],
+}
+
+impl Numbering<'_> {
+    /// The columns that count the rows in the order of their arrival, and those that `point` at such a
+    /// column of another output. There are none unless they explain all that the order changes.
+    ///
+    /// A number that the judged rows have twice is no such gap or reordering as a sequence shows, so
+    /// its column is still compared.
+    pub fn columns(&self, points: impl Fn(&str) -> bool) -> Columns {
+        let view = self.view;
+        let tables = [self.plain, self.reversed].map(|log| view.reduce(&log.rows));
+        let distinct: BTreeSet<Row> = view.reduce(self.judged).into_iter().collect();
+        let shown = columns_of(tables[0].iter());
+        let mut numbers = Columns::new();
+        for column in shown.iter().filter(|column| !view.masks.contains_key(*column)) {
+            let has_same_values = agree(&tables, &Columns::from([column.clone()]));
+            let is_unique =
+                counted(distinct.iter().map(|row| row.get(column))).len() == distinct.len();
+            let counts = counts_up(self.plain, column) && counts_up(self.reversed, column);
+            if (has_same_values && is_unique && counts) || points(column) {
+                numbers.insert(column.clone());
+            }
+        }
+        let rest: Columns = shown.difference(&numbers).cloned().collect();
+        let explains_difference = !agree(&tables, &shown) && agree(&tables, &rest);
+        if explains_difference && !rest.is_empty() { numbers } else { Columns::new() }
+    }
+}
+
+/// Whether a column has consecutive integers in the order in which its rows arrived. Larger steps
+/// are those of a running total.
+fn counts_up(log: &OutputLog, column: &str) -> bool {
+    let mut all = Vec::new();
+    for change in &log.changes {
+        let numbers = change.rows.iter().map(|row| row.get(column)?.parse::<i64>().ok());
+        let Some(mut numbers) = numbers.collect::<Option<Vec<i64>>>() else { return false };
+        numbers.sort_unstable();
+        all.extend(numbers);
+    }
+    // A row that is updated arrives again, with its number.
+    let mut seen = BTreeSet::new();
+    all.retain(|number| seen.insert(*number));
+    log.changes.len() > 1 && all.windows(2).all(|pair| pair[0].checked_add(1) == Some(pair[1]))
+}

@@ -1,0 +1,233 @@
+//! Generated values may differ from those of the run without faults. Whether a cell has one, and
+//! which rows share it, may not.
+
+use super::cases::*;
+use super::model::{Applied, Model, Rows, World, row};
+use aftermath_core::application::Row;
+use aftermath_core::workload::Recorded;
+use aftermath_record::record::Record;
+
+const AT_LEAST_ONCE: &str = "guarantee = 'at-least-once'";
+
+fn uuid(seed: u64, number: u64) -> String {
+    format!("{seed:08x}-0000-4000-8000-{number:012x}")
+}
+
+/// One row for each input, with its `n` and one more cell.
+fn with(world: &World, column: &str, text: impl Fn(u64, &Applied) -> String) -> Vec<Row> {
+    let row_of = |(place, input): (u64, &Applied)| {
+        let mut row = row([("n", input.n)]);
+        row.insert(column.to_string(), text(place, input));
+        row
+    };
+    (0..).zip(world.applied).map(row_of).collect()
+}
+
+fn with_uuid(world: &World, column: &str) -> Vec<Row> {
+    with(world, column, |place, _| uuid(world.seed + 1, place))
+}
+
+fn orders(world: &World) -> Vec<Row> {
+    with_uuid(world, "id")
+}
+
+fn time(input: &Applied) -> String {
+    format!("{}.5", 1_798_758_000 + input.at_ms)
+}
+
+/// Changes one cell of the third row of an output.
+fn set(output: usize, column: &str, text: Option<&str>) -> impl FnOnce(&mut Recorded) {
+    move |run| {
+        let row = &mut run.application.outputs[output].rows[2];
+        row.remove(column);
+        row.extend(text.map(|text| (column.to_string(), text.to_string())));
+    }
+}
+
+#[track_caller]
+fn assert_wrong(record: &Record, reason: &str) {
+    assert_broken(record, [0, 0, 1, 0]);
+    assert_eq!(record.reasons[0].split_once("wrong: ").unwrap().1, reason);
+}
+
+#[test]
+fn a_generated_cell_must_be_set() {
+    let paid: Rows = |world| with(world, "paid_at", |_, input| time(input));
+    for keys in ["", "key = ['n']"] {
+        let model = Model::new(keys, paid);
+        assert_held(&model.judge(&REORDERS_3));
+        for (text, shown) in [(None, "null"), (Some(""), "empty"), (Some("0"), "0")] {
+            let record = model.judge_changed(&ALL, set(0, "paid_at", text));
+            assert_wrong(&record, &format!("paid_at is {shown} instead of set for n = 3"));
+            assert!(record.application().unwrap().remedies[0].contains(r#"ignore = ["paid_at"]"#));
+        }
+    }
+    assert_held(
+        &Model::new("ignore = ['paid_at']", paid).judge_changed(&ALL, set(0, "paid_at", None)),
+    );
+}
+
+#[test]
+fn the_rest_of_a_text_with_a_generated_part_is_compared() {
+    let mails: Rows = |world| {
+        with(world, "text", |place, input| {
+            format!("Order #{}: {} EUR", world.first_serial + place, 10 * input.n)
+        })
+    };
+    let model = Model::new("key = ['n']", mails);
+    assert_held(&model.judge_changed(&ALL, set(0, "text", Some("Order #77: 30 EUR"))));
+    let record = model.judge_changed(&ALL, set(0, "text", Some("Order #3: 60 EUR")));
+    assert_wrong(&record, "text is Order #*: 60 EUR instead of Order #*: 30 EUR for n = 3");
+}
+
+#[test]
+fn a_pointer_must_name_its_own_row() {
+    let shipments: Rows = |world| with_uuid(world, "order_id");
+    let paths: Rows =
+        |world| with(world, "path", |at, _| format!("/o/{}", uuid(world.seed + 1, at)));
+    for (rows, column, prefix) in [(shipments, "order_id", ""), (paths, "path", "/o/")] {
+        let model = Model::of_outputs("", &[("orders", "", orders), ("shipments", "", rows)]);
+        assert_held(&model.judge(&REORDERS_3));
+        let dangling = format!("{prefix}{}", uuid(9, 9));
+        let record = model.judge_changed(&ALL, set(1, column, Some(&dangling)));
+        assert_broken(&record, [0, 0, 1, 0]);
+        assert!(record.reasons[0].ends_with("does not match id in orders for n = 3"), "{record:?}");
+        let of_another = format!("{prefix}{}", uuid(6, 1));
+        assert_broken(&model.judge_changed(&ALL, set(1, column, Some(&of_another))), [0, 0, 2, 0]);
+    }
+}
+
+#[test]
+fn a_further_copy_may_have_a_fresh_id_but_no_dangling_pointer() {
+    let with_fresh_copy = |column: &'static str| {
+        move |run: &mut Recorded| {
+            let rows = &mut run.application.outputs[0].rows;
+            rows.push(rows[2].clone());
+            set(0, column, Some(&uuid(9, 9)))(run);
+        }
+    };
+    let events: Rows = |world| with_uuid(world, "event");
+    let model = Model::of_outputs("", &[("events", AT_LEAST_ONCE, events), ("orders", "", events)]);
+    assert_held(&model.judge_changed(&ALL, with_fresh_copy("event")));
+
+    let events: Rows = |world| with_uuid(world, "order_id");
+    let model = Model::of_outputs("", &[("events", AT_LEAST_ONCE, events), ("orders", "", orders)]);
+    let phantom = model.judge_changed(&ALL, with_fresh_copy("order_id"));
+    assert_broken(&phantom, [0, 1, 1, 0]);
+    assert!(phantom.reasons[0].ends_with("order_id for n = 3 points at no right row of orders"));
+}
+
+#[test]
+fn a_row_that_may_be_lost_breaks_no_link() {
+    let mails: Rows = |world| with_uuid(world, "order_id");
+    let outputs = [("mails", "guarantee = 'at-most-once'", mails), ("orders", "", orders)];
+    let model = Model::of_outputs("", &outputs);
+    assert_held(&model.judge_changed(&ALL, |run| _ = run.application.outputs[0].rows.remove(2)));
+}
+
+#[test]
+fn times_and_the_ids_of_attempts_and_processes_are_no_links() {
+    let times: Rows = |world| with(world, "at", |_, input| time(input));
+    let traces: Rows = |world| with_uuid(world, "trace_id");
+    let process: Rows = |world| with(world, "by", |_, _| uuid(world.seed + 1, 0));
+    let other_id = &*uuid(9, 9);
+    for (rows, column, text) in
+        [(times, "at", "1798759999.5"), (traces, "trace_id", other_id), (process, "by", other_id)]
+    {
+        let model = Model::of_outputs("", &[("one", "", rows), ("other", "", rows)]);
+        assert_held(&model.judge_changed(&ALL, set(1, column, Some(text))));
+    }
+}
+
+#[test]
+fn two_rows_must_not_share_an_id() {
+    let record = Model::new("", orders).judge_changed(&ALL, set(0, "id", Some(&uuid(6, 1))));
+    assert_broken(&record, [0, 0, 2, 0]);
+}
+
+#[test]
+fn a_row_that_points_at_the_one_before_it_depends_on_their_order() {
+    let chain: Rows = |world| {
+        let mut rows = orders(world);
+        for place in 1..rows.len() {
+            let previous = rows[place - 1]["id"].clone();
+            rows[place].insert("previous".to_string(), previous);
+        }
+        rows
+    };
+    assert_inconclusive(&Model::new("", chain).judge(&REORDERS_3), "come in another order");
+}
+
+#[test]
+fn row_numbers_are_linked_by_their_names() {
+    let numbered: Rows = |world| with(world, "id", |place, _| (place + 1).to_string());
+    let lines: Rows = |world| {
+        let rows = with(world, "order_id", |place, _| (place + 1).to_string());
+        let line = |item| {
+            rows.iter()
+                .map(move |own| own.clone().into_iter().chain(row([("item", item)])).collect())
+        };
+        line(1).chain(line(2)).collect()
+    };
+    let model = Model::of_outputs("", &[("lines", "", lines), ("orders", "", numbered)]);
+    assert_held(&model.judge(&REORDERS_3));
+    assert_broken(&model.judge_changed(&ALL, set(0, "order_id", Some("0"))), [0, 0, 1, 0]);
+}
+
+fn list_of(inputs: &[Applied], with_times: bool) -> Row {
+    let element = |input: &Applied| {
+        let at = if with_times { time(input) } else { "null".to_string() };
+        format!(r#"{{"n": {}, "at": {at}}}"#, input.n)
+    };
+    let elements: Vec<String> = inputs.iter().map(element).collect();
+    let cells = [("who", "ann".to_string()), ("items", format!("[{}]", elements.join(", ")))];
+    cells.into_iter().map(|(column, text)| (column.to_string(), text)).collect()
+}
+
+#[test]
+fn the_elements_of_a_list_with_generated_values_are_rows() {
+    let cart: Rows = |world| vec![list_of(world.applied, true)];
+    for keys in ["", "key = ['who']", "key = ['who']\ncompare = 'last'"] {
+        let model = Model::new(keys, cart);
+        assert_held(&model.judge(&REORDERS_3));
+        assert_broken(&model.judge(&REPEATS_3), [0, 1, 0, 0]);
+        assert_eq!(
+            model.judge(&LOSES_3).reasons,
+            ["1 row of rows was lost: who = ann, items.n = 3"]
+        );
+    }
+}
+
+#[test]
+fn batches_are_compared_by_their_elements() {
+    let at =
+        |times: &[(u64, u64)]| Vec::from_iter(times.iter().map(|&(n, at_ms)| Applied { n, at_ms }));
+    let after_outage = at(&[(1, 50), (2, 150), (3, 1_300), (4, 1_300), (5, 1_300), (6, 5_050)]);
+    let without_4 = at(&[(1, 50), (2, 150), (3, 1_300), (5, 1_300), (6, 5_050)]);
+    let batches: Rows = |world| {
+        let together = world.applied.chunk_by(|one, other| one.at_ms == other.at_ms);
+        together.map(|batch| list_of(batch, false)).collect()
+    };
+    assert_held(&Model::new("", batches).judge_timed(&after_outage, |_| {}));
+    assert_broken(&Model::new("", batches).judge_timed(&without_4, |_| {}), [1, 0, 0, 0]);
+
+    let only_after_outage: Rows = |world| {
+        let together =
+            world.applied.chunk_by(|one, other| one.at_ms == 1_300 && other.at_ms == 1_300);
+        together.map(|batch| list_of(batch, false)).collect()
+    };
+    let unexplained = Model::new("", only_after_outage).judge_timed(&after_outage, |_| {});
+    assert_inconclusive(&unexplained, "in other lists");
+}
+
+#[test]
+fn a_sum_of_floats_may_be_added_in_any_order() {
+    let sum: Rows = |world| {
+        let amounts = [35.25, 71.72, 4.41, 37.92, 3.92, 66.09];
+        let total: f64 = world.applied.iter().map(|input| amounts[input.n as usize - 1]).sum();
+        vec![Row::from([("total".to_string(), format!("{total:?}"))])]
+    };
+    let model = Model::new("compare = 'last'\nordered = true", sum);
+    assert_held(&model.judge(&[1, 2, 4, 3, 5, 6]));
+    assert_wrong(&model.judge(&LOSES_3), "total is 214.9 instead of 219.31 for the last row");
+}
