@@ -6,4 +6,5 @@ mod judge;
 mod model;
 #[cfg(all(feature = "real", target_os = "linux", target_arch = "x86_64"))]
 mod processes;
+mod stated_rows;
 mod together;

@@ -159,6 +159,10 @@ pub struct OutputTable {
     /// The columns that are not compared.
     #[schemars(extend("uniqueItems" = true))]
     pub ignore: Vec<String>,
+    /// The right rows, each as a table of columns. Runs without faults must have them too. `[]` is
+    /// for a query that looks for mistakes, and must return nothing. Default: those of the reference
+    /// run.
+    pub rows: Option<Vec<Fields>>,
     /// The guarantee that the application claims for this output.
     pub guarantee: Claims,
     /// Whether the guarantee also covers the inputs that had to be sent again.

@@ -57,6 +57,7 @@ impl Folder {
             key: Vec::new(),
             compare: Compare::Multiset,
             ignore: Vec::new(),
+            rows: None,
             claims: Claims::ExactlyOnce,
             is_end_to_end: false,
             is_ordered: false,

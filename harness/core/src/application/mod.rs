@@ -133,6 +133,8 @@ pub struct Output {
     pub compare: Compare,
     /// The columns that the scenario leaves out of the comparison.
     pub ignore: Vec<String>,
+    /// The right rows, if the scenario states them. Only the columns that they name are checked.
+    pub rows: Option<Vec<Row>>,
     pub claims: Claims,
     /// Whether the guarantee also covers the inputs that a client had to send again.
     pub is_end_to_end: bool,
@@ -144,6 +146,13 @@ pub struct Output {
     pub not_pending: Vec<String>,
     /// The time between two reads while the output changes.
     pub period_ns: Nanos,
+}
+
+impl Output {
+    /// Whether it looks for rows that no run may have.
+    pub fn must_be_empty(&self) -> bool {
+        self.rows.as_ref().is_some_and(Vec::is_empty)
+    }
 }
 
 /// Where the rows of an output are read.

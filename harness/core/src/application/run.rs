@@ -1,5 +1,6 @@
 //! The plan of one run of an application, and what that run observed.
 
+use super::cells::is_beside;
 use super::rows::{Row, View, counted};
 use crate::servers::Holdings;
 use aftermath_units::Nanos;
@@ -50,8 +51,11 @@ pub struct Goal {
 }
 
 impl Goal {
-    /// Whether an output has all of these rows.
+    /// Whether an output has all of these rows. If there are none, it must have none either.
     pub fn is_met(&self, rows: &[Row]) -> bool {
+        if self.rows.is_empty() {
+            return rows.iter().all(is_beside);
+        }
         let present = counted(self.view.reduce(rows));
         let wanted = counted(&self.rows);
         wanted.into_iter().all(|(row, count)| present.get(row).is_some_and(|own| *own >= count))

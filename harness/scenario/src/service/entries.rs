@@ -12,7 +12,7 @@ use std::cell::Cell;
 use std::path::Path;
 
 /// The keys whose tables the schema leaves unchecked.
-const FREE_TABLES: [&str; 5] = ["settings", "reply", "values", "body", "headers"];
+const FREE_TABLES: [&str; 6] = ["settings", "reply", "values", "body", "headers", "rows"];
 
 /// One entry, such as `[inputs.orders]`. It remembers whether an error was reported in it.
 pub struct Entry<'a> {
@@ -38,7 +38,7 @@ impl<'a> Entry<'a> {
             other => other.as_object()?.clone(),
         };
         for (key, value) in &mut keys {
-            if FREE_TABLES.contains(&key.as_str()) && value.is_object() {
+            if FREE_TABLES.contains(&key.as_str()) && (value.is_object() || value.is_array()) {
                 restore_numbers(settings, &format!("{path}.{key}"), value);
             }
         }

@@ -14,9 +14,10 @@ use super::differences::Differences;
 use super::excuses::Excuses;
 use super::expectation::Expectation;
 use super::explanation::{Search, Trial, Trials};
-use super::references::References;
+use super::references::{References, final_rows};
 use super::shape::Shape;
 use super::state::State;
+use super::stated;
 use crate::plan::application::Variation;
 use aftermath_core::application::{Application, Output, View};
 use aftermath_core::workload::Recorded;
@@ -80,6 +81,14 @@ impl Comparison<'_> {
         })?;
         excuses.apply(&mut outputs, &chosen.state)?;
         Ok(causes::explained(self, group, outputs, &trials, chosen))
+    }
+
+    /// The result of an output that must be empty.
+    pub fn against_no_rows(&self, number: usize) -> Compared {
+        let output = &self.outputs()[number];
+        let differences = stated::differences(output, final_rows(self.run, number));
+        let differences = differences.expect("it states its rows");
+        Compared { view: View::of(output), differences, from_resends: 0, doubt: None }
     }
 
     pub fn outputs(&self) -> &[Output] {

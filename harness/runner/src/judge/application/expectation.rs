@@ -3,7 +3,7 @@
 use super::columns::stable_view;
 use super::references::{References, final_rows};
 use super::shape::Shape;
-use super::wording;
+use super::{stated, wording};
 use crate::plan::application::Variation;
 use aftermath_core::application::cells::{is_beside, is_count};
 use aftermath_core::application::{Application, Goal, Output, OutputLog, Row, View, counted};
@@ -78,6 +78,9 @@ fn view_of(
     if let Some(omission) = log.omission.clone().or_else(|| uncounted_rows(&log.rows)) {
         return Err(format!("{omission}; {}", wording::READ_ALL_PAGES));
     }
+    if output.must_be_empty() {
+        return Ok(written);
+    }
     if log.rows.iter().all(is_beside) {
         return Err(format!(
             "is empty even without faults, so no loss could be detected{}",
@@ -92,6 +95,12 @@ fn view_of(
     }
     if let Some(why) = other_rejections(plain, shifted) {
         return Err(why);
+    }
+    let in_shifted = stated::differences(output, final_rows(shifted, number));
+    if in_shifted.is_some_and(|found| found.violations(output) > 0) {
+        return Err("lacks its stated `rows` in a run without faults that has other delays and \
+                    other ids; state only columns that follow from the inputs"
+            .to_string());
     }
     let view = stable_view(&written, &[&log.rows, final_rows(shifted, number)])?;
     if is_unchanged(&view, log) {

@@ -5,6 +5,7 @@
 //! | Which rows should each output have? | `expectation` |
 //! | How is each output compared? | `shape`, with `columns` and `row_numbers` |
 //! | What is compared of one run? | `state` |
+//! | Does an output have the rows that the scenario states? | `stated` |
 //! | Which rows are lost, duplicated or wrong? | `differences` |
 //! | Which rows must share a generated value? | `links` |
 //! | Which inputs may have taken effect, and how often? | `copies` |
@@ -34,6 +35,7 @@ mod references;
 mod row_numbers;
 mod shape;
 mod state;
+mod stated;
 mod timing;
 mod wording;
 
@@ -172,12 +174,22 @@ fn judge_outputs(
     section: &mut section::Application,
 ) -> (Vec<Judged>, Vec<String>) {
     let outputs = comparison.outputs();
+    let judge = |number, compared| (number, output::judge(comparison, number, compared, faults));
     let mut results = BTreeMap::new();
     let mut together = Vec::new();
     let mut groups = Vec::new();
     for (number, output) in outputs.iter().enumerate() {
+        if let Some(judged) = output::wrong_without_faults(comparison, number, faults) {
+            let name = &output.name;
+            section.causes.push(format!("{name} differs from its `rows` even without any fault"));
+            results.insert(number, judged);
+            continue;
+        }
         match output::obstacle(comparison, number) {
-            Some(why) => _ = results.insert(number, Err(why)),
+            Some(why) => results.extend([judge(number, Err(why))]),
+            None if output.must_be_empty() => {
+                results.extend([judge(number, Ok(comparison.against_no_rows(number)))]);
+            }
             None if output.is_independent => groups.push(vec![number]),
             None => together.push(number),
         }
@@ -187,19 +199,19 @@ fn judge_outputs(
     for group in groups {
         match comparison.explain(&group) {
             Ok(explained) => {
-                results.extend(group.into_iter().zip(explained.outputs.into_iter().map(Ok)));
+                let each = group.into_iter().zip(explained.outputs);
+                results.extend(each.map(|(number, compared)| judge(number, Ok(compared))));
                 section.causes.extend(explained.causes);
                 section.remedies.extend(explained.remedies);
                 doubts.extend(explained.doubt);
             }
             Err(why) => {
                 let why = format!("rows differ, and the run that could explain that failed: {why}");
-                results.extend(group.into_iter().map(|number| (number, Err(why.clone()))));
+                results.extend(group.into_iter().map(|number| judge(number, Err(why.clone()))));
             }
         }
     }
-    let judge = |(number, compared)| output::judge(comparison, number, compared, faults);
-    let judged: Vec<Judged> = results.into_iter().map(judge).collect();
+    let judged: Vec<Judged> = results.into_values().collect();
     let of_outputs = judged.iter().filter_map(|output| output.doubt.clone());
     let doubts = words::distinct(of_outputs.chain(doubts));
     (judged, doubts)

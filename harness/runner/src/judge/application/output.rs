@@ -2,10 +2,11 @@
 
 use super::comparison::{Compared, Comparison};
 use super::differences::Differences;
+use super::references::final_rows;
 use super::timing::{Times, Timing, as_lower_bound};
-use super::wording;
+use super::{stated, wording};
 use crate::judge::history::longest;
-use aftermath_core::application::Row;
+use aftermath_core::application::{self, Row};
 use aftermath_record::application::Output;
 use aftermath_record::history::{Anomaly, kind};
 use aftermath_record::record::{Counts, Fault, Guarantee, Time, ValueClass};
@@ -25,6 +26,42 @@ pub struct Judged {
     pub doubt: Option<String>,
 }
 
+impl Judged {
+    /// The result of an output whose rows were not compared.
+    fn empty(output: &application::Output, faults: &[Fault]) -> Judged {
+        Judged {
+            result: Output {
+                name: output.name.clone(),
+                claimed: output.claims.guarantee(),
+                end_to_end: output.is_end_to_end,
+                observed: None,
+                counts: None,
+                from_resends: 0,
+                left_out: Vec::new(),
+                downtime: Time::None,
+                recovery_time: Time::None,
+                period_ns: output.period_ns,
+            },
+            anomalies: Vec::new(),
+            times: vec![Times::default(); faults.len()],
+            doubt: None,
+        }
+    }
+}
+
+/// The result of an output that lacks its stated rows in the plain reference run; `None` if it has
+/// them. No fault is to blame then, and the judged run has nothing to be compared with.
+pub fn wrong_without_faults(
+    comparison: &Comparison,
+    number: usize,
+    faults: &[Fault],
+) -> Option<Judged> {
+    let output = &comparison.outputs()[number];
+    let found = stated::differences(output, final_rows(&comparison.expectation.plain, number))?;
+    let anomalies = anomalies(&output.name, &found, &output.claims.guarantee());
+    (found.violations(output) > 0).then(|| Judged { anomalies, ..Judged::empty(output, faults) })
+}
+
 /// `compared` is the result of the output with this index, or why it has none.
 pub fn judge(
     comparison: &Comparison,
@@ -36,23 +73,7 @@ pub fn judge(
     let output = &comparison.outputs()[number];
     let plain = &*expectation.plain;
     let claimed = output.claims.guarantee();
-    let mut judged = Judged {
-        result: Output {
-            name: output.name.clone(),
-            claimed,
-            end_to_end: output.is_end_to_end,
-            observed: None,
-            counts: None,
-            from_resends: 0,
-            left_out: Vec::new(),
-            downtime: Time::None,
-            recovery_time: Time::None,
-            period_ns: output.period_ns,
-        },
-        anomalies: Vec::new(),
-        times: vec![Times::default(); faults.len()],
-        doubt: None,
-    };
+    let mut judged = Judged::empty(output, faults);
     let Compared { view, mut differences, from_resends, doubt } = match compared {
         Ok(compared) => compared,
         Err(why) => return Judged { doubt: Some(why), ..judged },
@@ -70,7 +91,9 @@ pub fn judge(
     }
     let timing =
         Timing { view: &view, number, period_ns: output.period_ns, run, plain, is_pending };
-    judged.times = timing.measure(faults);
+    if !output.must_be_empty() {
+        judged.times = timing.measure(faults);
+    }
     // A sum that lacks a pending input goes on changing, but it has not caught up.
     if counts.pending > 0
         && let Some(last) = judged.times.last_mut()

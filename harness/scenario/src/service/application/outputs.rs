@@ -1,13 +1,14 @@
 //! One table `[outputs.NAME]`.
 
 use super::{places, template};
-use crate::application_sections::{OutputTable, SOURCES};
+use crate::application_sections::{Fields, OutputTable, SOURCES};
 use crate::service::entries::Entry;
 use crate::values::Positive;
-use aftermath_core::application::{Compare, Output, Source, View};
+use aftermath_core::application::{Compare, Output, Row, Source, View, cells};
 use aftermath_core::cluster::ClusterSpec;
 use aftermath_systems::protocol::{MILLISECOND, Nanos};
 use aftermath_tables::diagnostic::Problem;
+use serde_json::Value;
 
 const PERIOD_NS: Nanos = 50 * MILLISECOND;
 /// Each read of a command starts a process, so a command is read less often.
@@ -34,6 +35,7 @@ pub fn read(entry: &Entry, spec: &ClusterSpec) -> Option<Output> {
         key: table.key,
         compare,
         ignore: table.ignore,
+        rows: table.rows.map(|rows| rows.into_iter().map(row_of).collect()),
         claims: table.guarantee,
         is_end_to_end: table.end_to_end,
         is_ordered: table.ordered,
@@ -43,6 +45,10 @@ pub fn read(entry: &Entry, spec: &ClusterSpec) -> Option<Output> {
     };
     check_columns(entry, &output);
     entry.finish(output)
+}
+
+fn row_of(fields: Fields) -> Row {
+    cells::from_text(Value::Object(fields.0).to_string().as_bytes())
 }
 
 fn compare(entry: &Entry, table: &OutputTable) -> Compare {
@@ -63,6 +69,16 @@ fn check_columns(entry: &Entry, output: &Output) {
         entry.text(&format!("ignore.{index}"), column);
     }
     let view = View::of(output);
+    for (index, row) in output.rows.iter().flatten().enumerate() {
+        let problem = match row.keys().find(|column| !view.shows(column)) {
+            Some(column) => Problem::new(format!("`{column}` is stated, and also ignored"))
+                .help("remove it from `rows` or from `ignore`"),
+            None if row.is_empty() => Problem::new("this row has no column")
+                .help("write it like { name = \"ann\", balance = 12 }"),
+            None => continue,
+        };
+        entry.error(&format!("rows.{index}"), problem);
+    }
     for (index, column) in output.key.iter().enumerate() {
         let key = format!("key.{index}");
         if entry.text(&key, column).is_some() && !view.shows(column) {

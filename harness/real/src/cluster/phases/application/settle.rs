@@ -18,7 +18,7 @@ use crate::cluster::node::{FAILURES_MAX, Node};
 use crate::cluster::phases::operator;
 use crate::cluster::threads::sleep_until;
 use crate::error::{Error, Result};
-use aftermath_core::application::OutputLog;
+use aftermath_core::application::{Output, OutputLog};
 use aftermath_core::hosts::{Exit, HostEnd};
 use aftermath_core::servers::Holdings;
 use aftermath_core::workload::LongOutage;
@@ -36,11 +36,14 @@ const WAITS_MAX: u32 = 4;
 /// Lets a reference run work off its inputs, so that the rows of the probe can be told from the rest.
 pub fn await_work(progress: &Progress) {
     let quiet = Duration::from_nanos(progress.plan.quiet_ns);
-    let has_changed = |log: &OutputLog| log.changes.iter().any(|change| change.at_ns > 0);
+    let has_changed = |(log, output): (&OutputLog, &Output)| {
+        output.must_be_empty() || log.changes.iter().any(|change| change.at_ns > 0)
+    };
+    let outputs = &progress.application.outputs;
     let limit = Instant::now() + quiet * WAITS_MAX;
     let short = quiet.min(WORK_PAUSE);
     while await_quiet(progress, short, limit) && progress.quiet_for() < quiet {
-        if progress.run.recorded.lock().application.outputs.iter().all(has_changed) {
+        if progress.run.recorded.lock().application.outputs.iter().zip(outputs).all(has_changed) {
             return;
         }
         sleep(short);
