@@ -1,6 +1,6 @@
 //! What all connectors have in common.
 
-use aftermath_core::application::{Destination, Message, Reading, Row, Source};
+use aftermath_core::application::{Destination, Message, Reading, Row, Source, Store};
 use aftermath_core::servers::Holdings;
 use std::path::PathBuf;
 use std::time::Duration;
@@ -101,6 +101,11 @@ pub trait Connector {
     /// Asks what the server holds. `outputs` are those that are read at it, and they are no work.
     fn holdings(&mut self, _outputs: &[&Source]) -> io::Result<Holdings> {
         Ok(Holdings::default())
+    }
+
+    /// Lists the places in which the server has data.
+    fn stores(&mut self) -> io::Result<Vec<Store>> {
+        Ok(Vec::new())
     }
 
     /// Moves each sequence ahead by the next of these numbers of steps, so that the columns which come

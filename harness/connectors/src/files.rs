@@ -12,7 +12,7 @@ use std::fs;
 use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 
-const SHARED_PREFIX: &str = "$RUN/";
+pub const SHARED_PREFIX: &str = "$RUN/";
 
 pub struct Files {
     nodes: Vec<String>,

@@ -13,6 +13,7 @@
 //! | `brokers` | Kafka, AMQP and NATS |
 //! | `http` | HTTP inputs and outputs, and the stand-in for a third party |
 //! | `command`, `files` | scripts, and files as outputs |
+//! | `inventory` | the list of all places that have data |
 //! | `rows`, `delimited` | how records and CSV files become rows |
 //! | `net`, `session` | sockets, and connections that stay open |
 //! | `pattern`, `ids` | patterns with `*`, and names without their generated ids |
@@ -25,6 +26,7 @@ mod delimited;
 mod files;
 mod http;
 mod ids;
+mod inventory;
 mod net;
 mod pattern;
 mod redis;
@@ -34,6 +36,7 @@ mod sql;
 
 pub use connector::{Connector, Context, SendError, Skips};
 pub use http::stand_in::serve_stand_in;
+pub use inventory::inventory;
 
 use aftermath_core::application::{Destination, Input, Output, Source};
 use aftermath_core::servers::{Protocol, Server};
@@ -78,7 +81,7 @@ pub fn for_output(
         Source::Command(_) => Box::new(command::Scripts::new(context)),
         Source::Files(_) => Box::new(files::Files::new(output, context)),
         Source::Sqlite { file, .. } => Box::new(sql::sqlite::Sqlite::new(output, file, context)),
-        Source::Sql(_) | Source::Channel(_) | Source::Calls(_) => {
+        Source::Sql(_) | Source::Channel(_) | Source::Keys(_) | Source::Calls(_) => {
             to_first_node(nodes, server, context)
         }
     }

@@ -1,7 +1,7 @@
 //! A cluster of real processes as a scenario describes it. Commands are scripts for `sh -e`, and
 //! get every value through their environment.
 
-use crate::application::Application;
+use crate::application::{Application, ApplicationPlan};
 use crate::capabilities::Capabilities;
 use crate::faults::FaultSettings;
 use crate::finding::Archiving;
@@ -9,6 +9,7 @@ use crate::servers::Server;
 use aftermath_units::{Nanos, SECOND};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
@@ -214,6 +215,18 @@ impl ClusterSpec {
     pub fn starts_like(&self, other: &ClusterSpec) -> bool {
         let ClusterSpec { needs_leaders, needs_operator, .. } = *self;
         *self == ClusterSpec { needs_leaders, needs_operator, ..other.clone() }
+    }
+
+    /// The cluster of a run with this plan, which may bring outputs of its own.
+    pub fn for_plan(&self, plan: Option<&ApplicationPlan>) -> Cow<'_, ClusterSpec> {
+        let mut spec = Cow::Borrowed(self);
+        if let Some(plan) = plan.filter(|plan| !plan.discovered.is_empty()) {
+            let ClusterSpec { application, client, .. } = spec.to_mut();
+            let application = application.as_mut().expect("only an application has such a plan");
+            application.outputs.clone_from(&plan.discovered);
+            client.count = application.clients();
+        }
+        spec
     }
 
     /// What the cluster can do, in real or in virtual time.

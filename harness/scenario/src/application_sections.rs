@@ -14,7 +14,7 @@ pub const DESTINATIONS: &[&str] = &["http", "topic", "stream", "list", "queue", 
 
 /// The keys of `[outputs.NAME]`, of which exactly one says where the rows are read.
 pub const SOURCES: &[&str] =
-    &["sql", "topic", "stream", "list", "queue", "files", "command", "http", "calls"];
+    &["sql", "topic", "stream", "list", "keys", "queue", "files", "command", "http", "calls"];
 
 /// The name of a recipe, or a table that has one.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
@@ -136,6 +136,9 @@ pub struct OutputTable {
     pub stream: Option<String>,
     /// Reads this list of Redis.
     pub list: Option<String>,
+    /// Reads the keys of Redis that match this pattern, such as "balance:*". A string is one row, and
+    /// so is each field of a hash and each member of a set or a list.
+    pub keys: Option<String>,
     /// Reads this queue of RabbitMQ.
     pub queue: Option<String>,
     /// Reads the files that match this pattern, relative to the folder of a node or starting with

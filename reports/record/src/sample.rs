@@ -611,6 +611,7 @@ pub fn application(case: &str, seed: u64) -> Record {
         downtime: Time::Ns(downtime_ms * MS),
         recovery_time: Time::Ns((downtime_ms + 100) * MS),
         period_ns: 50 * MS,
+        definition: Vec::new(),
     };
     let mut record = cluster("shop", case, seed);
     record.run.world = DETERMINISTIC.to_owned();

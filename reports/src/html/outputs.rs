@@ -2,7 +2,7 @@
 
 use aftermath_record::summary::Row;
 use aftermath_record::words::capital;
-use aftermath_terminal::outputs::{self, COSTS_TITLE, Line, SWEPT_TITLE};
+use aftermath_terminal::outputs::{self, COSTS_TITLE, DISCOVERED_TITLE, Line, SWEPT_TITLE};
 use minijinja::context;
 use minijinja::value::{Serde, Value};
 
@@ -16,6 +16,8 @@ pub(super) fn values(rows: &[Row]) -> Option<Value> {
             table => Serde(table),
             findings => Serde(outputs::lines(rows).iter().map(Line::finding).collect::<Vec<_>>()),
             notes => outputs::notes(rows),
+            discovered_title => DISCOVERED_TITLE,
+            definitions => outputs::definitions(rows).join("\n"),
             costs_title => capital(COSTS_TITLE),
             costs => is_swept.then(|| Serde(outputs::costs(rows))),
         }

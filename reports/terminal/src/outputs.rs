@@ -21,6 +21,10 @@ pub const SWEPT_TITLE: &str = "each output, with the worst of all runs in each c
 /// The title of the table of [`costs`].
 pub const COSTS_TITLE: &str = "cost per input, without faults";
 
+/// The sentence above the [`definitions`].
+pub const DISCOVERED_TITLE: &str =
+    "These outputs were discovered. Add them to the scenario to state their guarantees:";
+
 /// The columns of numbers, each with whether it is shown even if no run has such rows.
 const COLUMNS: [(Quantity, &str, bool); 9] = [
     (Quantity::Lost, "lost", true),
@@ -157,10 +161,22 @@ pub fn costs(rows: &[Row]) -> Table {
     table
 }
 
+/// The lines that add the discovered outputs to a scenario; none if it has its own.
+pub fn definitions(rows: &[Row]) -> Vec<String> {
+    let lines = lines(rows);
+    let by_name: BTreeMap<&str, &[String]> =
+        lines.iter().map(|line| (line.output, &line.runs.definition[..])).collect();
+    let tables: Vec<&[String]> = by_name.into_values().filter(|table| !table.is_empty()).collect();
+    tables.join(&String::new())
+}
+
 /// What a reader of the table must know, each thing once for all cases.
 pub fn notes(rows: &[Row]) -> Vec<String> {
     let lines = lines(rows);
     let mut notes = left_out(&lines);
+    let unwatched: BTreeSet<&String> =
+        rows.iter().filter_map(Row::application).flat_map(|runs| &runs.unwatched).collect();
+    notes.extend((!unwatched.is_empty()).then(|| words::unwatched(unwatched)));
     notes.extend(resends(&lines));
     let is_bound = |line: &Line| {
         line.runs[Quantity::Stopped].beyond + line.runs[Quantity::NormalAgain].beyond > 0

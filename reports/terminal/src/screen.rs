@@ -58,7 +58,12 @@ pub fn is_to_copy(line: &str) -> bool {
     let is_toml = line.split_once(" = ").is_some_and(|(key, value)| {
         !key.contains(' ') && value.starts_with(['{', '[']) && value.ends_with(['}', ']'])
     });
-    COPIED.iter().any(|start| line.starts_with(start)) || is_quoted || is_toml || is_replay(line)
+    let is_query = line.starts_with("sql = ") || line.starts_with("calls = ");
+    is_query
+        || COPIED.iter().any(|start| line.starts_with(start))
+        || is_quoted
+        || is_toml
+        || is_replay(line)
 }
 
 /// Whether a line repeats a run. A user's program may have any name.

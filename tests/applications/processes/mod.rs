@@ -5,6 +5,8 @@
 //! | `project` | a user's folder, in which the tests run the program |
 //! | `template` | the shop of `aftermath init app`, and its sweep from pytest and the GitHub Action |
 //! | `consumer` | redeliveries, downtime, the order of starts, and secrets |
+//! | `refusals` | inputs that are refused after a crash |
+//! | `unwatched` | outputs that miss data, and discovered ones |
 //! | `recipe` | the cache of a recipe's data |
 //! | `mistakes` | the errors for an application that cannot be judged |
 //! | `orders` | the four designs of `scenarios/applications/orders` |
@@ -14,4 +16,6 @@ mod mistakes;
 mod orders;
 mod project;
 mod recipe;
+mod refusals;
 mod template;
+mod unwatched;

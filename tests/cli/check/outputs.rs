@@ -26,6 +26,7 @@ fn measured(duplicates: [u64; 2]) -> Rows {
             downtime: Time::Ns(duplicates * 1_000_000_000),
             recovery_time: Time::None,
             period_ns: 1,
+            definition: Vec::new(),
         });
     }
     let cost = Some(Cost { inputs: 10, calls: 42, syncs: 20, bytes: 9_000 });

@@ -113,7 +113,7 @@ fn mistakes_in_the_order_of_roles() {
 
 #[test]
 fn missing_and_misplaced_tables() {
-    rejects(&format!("{NODES}{INPUT}"), "[inputs.orders]", "needs at least one output");
+    assert_eq!(spec(&format!("{NODES}{INPUT}")).application.unwrap().outputs, []);
     rejects(&format!("{NODES}{OUTPUT}"), "[outputs.payments]", "needs at least one input");
     rejects(&shop().replace("[inputs.", "[input."), "[input.orders]", "write [inputs.NAME]");
     rejects(&shop().replace("[outputs.", "[output."), "[output.", "did you mean `outputs`?");

@@ -2,9 +2,9 @@
 //! it. The file has one call on each line, as JSON.
 
 use crate::connector::{Connector, Context, Skips, cannot_show};
-use crate::{files, net, pattern, rows};
+use crate::{files, ids, net, pattern, rows};
 use aftermath_core::application::cells::CALL_NUMBER;
-use aftermath_core::application::{Row, Source};
+use aftermath_core::application::{Row, Source, Store, counted};
 use aftermath_core::servers::Server;
 use percent_encoding::percent_decode;
 use serde::{Deserialize, Serialize};
@@ -43,6 +43,16 @@ impl Call {
         let target = if wanted.contains('?') { &self.target } else { self.path_and_query().0 };
         pattern::matches(wanted, &format!("{} {target}", self.method))
             || pattern::matches(wanted, target)
+    }
+
+    /// The pattern for the calls that differ from this one only in ids: "POST /v1/orders/*/ship".
+    fn kind(&self) -> String {
+        let segments = self.path_and_query().0.split('/').map(|segment| {
+            let is_version =
+                segment.strip_prefix('v').is_some_and(|rest| rest.parse::<u8>().is_ok());
+            if is_version { segment.to_string() } else { ids::without_ids(segment) }
+        });
+        format!("{} {}", self.method, segments.collect::<Vec<_>>().join("/"))
     }
 
     /// `place` is its place in the file, from 1.
@@ -131,11 +141,24 @@ impl Calls {
         let path = context.nodes_folder.join(host).join(FILE_NAME);
         Calls { host: host.to_string(), port: server.port, timeout: context.timeout, path }
     }
+
+    fn all(&self) -> io::Result<Vec<Call>> {
+        let calls = fs::read(&self.path).and_then(|bytes| parse(whole_lines(&bytes)));
+        calls.map_err(|error| files::unreadable(&self.path, error))
+    }
 }
 
 impl Connector for Calls {
     fn ping(&mut self) -> io::Result<()> {
         net::connect(&self.host, self.port, self.timeout).map(drop)
+    }
+
+    fn stores(&mut self) -> io::Result<Vec<Store>> {
+        let mut calls = self.all()?;
+        calls.retain(|call| !["GET", "HEAD", "OPTIONS"].contains(&call.method.as_str()));
+        let store_of =
+            |(kind, size): (String, u64)| Store::of_size(&kind, Source::Calls(kind.clone()), size);
+        Ok(counted(calls.iter().map(Call::kind)).into_iter().map(store_of).collect())
     }
 
     fn skip_sequences(&mut self, skips: &mut Skips) -> io::Result<()> {
@@ -149,8 +172,7 @@ impl Connector for Calls {
         let Source::Calls(wanted) = source else {
             return Err(cannot_show(source));
         };
-        let calls = fs::read(&self.path).and_then(|bytes| parse(whole_lines(&bytes)));
-        let calls = calls.map_err(|error| files::unreadable(&self.path, error))?;
+        let calls = self.all()?;
         let matching = calls.iter().zip(1..).filter(|(call, _)| call.matches(wanted));
         Ok(matching.map(|(call, place)| call.row(place)).collect())
     }

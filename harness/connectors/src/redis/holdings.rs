@@ -95,7 +95,7 @@ impl Census<'_> {
     }
 
     fn is_output(&self, key: &[u8]) -> bool {
-        self.output_keys.iter().any(|output| output.as_bytes() == key)
+        self.output_keys.iter().any(|output| pattern::matches(output, &rows::text_of(key)))
     }
 
     fn add_backlog(

@@ -1,13 +1,14 @@
-//! The connector of Redis and Valkey, for streams and lists.
+//! The connector of Redis and Valkey, for streams, lists and other keys.
 
 mod holdings;
+mod keys;
 mod script;
 mod wire;
 
 use crate::connector::{Connector, Context, SendError, cannot_show, cannot_take, pending_work};
 use crate::rows;
 use crate::session::Session;
-use aftermath_core::application::{Channel, Destination, Message, Row, Source};
+use aftermath_core::application::{Channel, Destination, Message, Row, Source, Store};
 use aftermath_core::servers::{Holdings, Server};
 use serde_json::value::RawValue;
 use std::collections::BTreeMap;
@@ -76,8 +77,15 @@ impl Connector for Redis {
                 let list = self.call(command(&[b"LRANGE", key.as_bytes(), b"0", b"-1"]))?;
                 Ok(list.items().iter().map(|item| rows::from_text(item.bytes())).collect())
             }
+            Source::Keys(wanted) => {
+                Ok(self.session.request(|connection| keys::read(connection, wanted))?)
+            }
             _ => Err(cannot_show(source)),
         }
+    }
+
+    fn stores(&mut self) -> io::Result<Vec<Store>> {
+        Ok(self.session.request(keys::stores)?)
     }
 
     fn holdings(&mut self, outputs: &[&Source]) -> io::Result<Holdings> {
@@ -95,7 +103,7 @@ impl Connector for Redis {
 
 fn key_of(source: &Source) -> Option<&str> {
     match source {
-        Source::Channel(Channel::Stream(key) | Channel::List(key)) => Some(key),
+        Source::Channel(Channel::Stream(key) | Channel::List(key)) | Source::Keys(key) => Some(key),
         _ => None,
     }
 }

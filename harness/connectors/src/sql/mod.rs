@@ -6,6 +6,7 @@
 //! | `postgres_wire`, `mysql_wire` | the protocols of the servers |
 //! | `postgres_dump` | makes the output of `pg_dump` into plain SQL |
 //! | `holdings` | the counts of rows that may be work |
+//! | `stores` | the list of all tables |
 
 mod holdings;
 pub mod mysql;
@@ -14,6 +15,7 @@ pub mod postgres;
 mod postgres_dump;
 mod postgres_wire;
 pub mod sqlite;
+mod stores;
 
 use crate::connector::SendError;
 use crate::rows;

@@ -1,10 +1,11 @@
 //! The connector of MySQL and MariaDB.
 
 use super::holdings::{Dialect, holdings};
+use super::stores::stores;
 use super::{Database, Table, mysql_wire, quoted};
 use crate::connector::{Connector, Context, SendError, Skips, cannot_show, cannot_take};
 use crate::session::Session;
-use aftermath_core::application::{Destination, Message, Row, Source};
+use aftermath_core::application::{Destination, Message, Row, Source, Store};
 use aftermath_core::servers::{Holdings, Server};
 use std::io;
 
@@ -154,6 +155,10 @@ impl Connector for Mysql {
     fn holdings(&mut self, _outputs: &[&Source]) -> io::Result<Holdings> {
         let server = self.session.server.clone();
         holdings(self, &DIALECT, server.pending.as_deref(), &server.not_pending)
+    }
+
+    fn stores(&mut self) -> io::Result<Vec<Store>> {
+        stores(self, &DIALECT, Source::Sql)
     }
 
     fn skip_sequences(&mut self, skips: &mut Skips) -> io::Result<()> {

@@ -1,10 +1,11 @@
 //! The connector of PostgreSQL.
 
 use super::holdings::{Dialect, holdings};
+use super::stores::stores;
 use super::{Database, Table, postgres_dump, postgres_wire};
 use crate::connector::{Connector, Context, SendError, Skips, cannot_show, cannot_take};
 use crate::session::Session;
-use aftermath_core::application::{Destination, Message, Row, Source};
+use aftermath_core::application::{Destination, Message, Row, Source, Store};
 use aftermath_core::servers::{Holdings, Server};
 use std::io;
 
@@ -78,6 +79,10 @@ impl Connector for Postgres {
     fn holdings(&mut self, _outputs: &[&Source]) -> io::Result<Holdings> {
         let server = self.session.server.clone();
         holdings(self, &DIALECT, server.pending.as_deref(), &server.not_pending)
+    }
+
+    fn stores(&mut self) -> io::Result<Vec<Store>> {
+        stores(self, &DIALECT, Source::Sql)
     }
 
     /// A sequence skips at most half of the room that it has left.

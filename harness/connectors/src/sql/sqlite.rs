@@ -4,11 +4,12 @@
 //! file after a crash in its place. So the file is copied with its log, and the copy is queried.
 
 use super::holdings::{Dialect, holdings};
+use super::stores::stores;
 use super::{Database, Table};
 use crate::connector::{Connector, Context, SendError, cannot_show};
 use crate::files::{self, Files};
 use crate::rows;
-use aftermath_core::application::{Output, Row, Source};
+use aftermath_core::application::{Output, Row, Source, Store};
 use aftermath_core::servers::Holdings;
 use rusqlite::fallible_iterator::FallibleIterator;
 use rusqlite::types::ValueRef;
@@ -99,6 +100,16 @@ impl Connector for Sqlite {
             add_up(&mut sum.data, own.data);
         }
         Ok(sum)
+    }
+
+    fn stores(&mut self) -> io::Result<Vec<Store>> {
+        self.refresh()?;
+        let mut all = Vec::new();
+        for copy in self.copies.values_mut() {
+            let source_of = |query| Source::Sqlite { file: self.pattern.clone(), query };
+            all.extend(stores(copy, &DIALECT, source_of)?);
+        }
+        Ok(all)
     }
 }
 

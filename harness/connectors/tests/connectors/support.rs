@@ -1,8 +1,7 @@
 //! Temporary folders, inputs and outputs, and short ways to write rows and counts.
 
 use aftermath_connectors::{Connector, Context, for_input, for_output};
-use aftermath_core::application::{Compare, Destination, Input, Message, Output, Row, Source};
-use aftermath_core::claims::Claims;
+use aftermath_core::application::{Destination, Input, Message, Output, Row, Source};
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::PathBuf;
@@ -50,21 +49,8 @@ impl Folder {
     }
 
     pub fn output(&self, nodes: &[&str], source: &Source) -> Box<dyn Connector> {
-        let output = Output {
-            name: "output".to_string(),
-            nodes: nodes.iter().map(ToString::to_string).collect(),
-            source: source.clone(),
-            key: Vec::new(),
-            compare: Compare::Multiset,
-            ignore: Vec::new(),
-            rows: None,
-            claims: Claims::ExactlyOnce,
-            is_end_to_end: false,
-            is_ordered: false,
-            is_independent: false,
-            not_pending: Vec::new(),
-            period_ns: 1,
-        };
+        let nodes: Vec<String> = nodes.iter().map(ToString::to_string).collect();
+        let output = Output::new("output", &nodes, source.clone());
         for_output(&output, None, &self.context())
     }
 

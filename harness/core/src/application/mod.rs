@@ -8,6 +8,7 @@
 //! | `rows` | the rows of an output, and the part of them that is compared |
 //! | `masks` | the generated parts of a cell |
 //! | `lists` | the elements of a list as rows |
+//! | `stores` | the places that have data, whether or not an output reads them |
 //! | `run` | the plan of one run, and what it observed |
 
 pub mod cells;
@@ -15,9 +16,11 @@ pub mod lists;
 pub mod masks;
 mod rows;
 mod run;
+mod stores;
 
 pub use rows::{Generated, Row, View, counted};
 pub use run::{ApplicationPlan, Change, Goal, Observation, OutputLog, PlannedSend, Reading, Sent};
+pub use stores::Store;
 
 use crate::claims::Claims;
 use aftermath_units::Nanos;
@@ -38,6 +41,7 @@ pub struct Application {
     pub inputs: Vec<Input>,
     /// The messages of all inputs, in the order in which they are due. There is at least one.
     pub messages: Vec<Message>,
+    /// There are none if they are to be discovered.
     pub outputs: Vec<Output>,
 }
 
@@ -142,6 +146,8 @@ pub struct Output {
     pub is_ordered: bool,
     /// Whether a doubtful input may have taken effect more or less often here than in other outputs.
     pub is_independent: bool,
+    /// Whether the scenario does not have it, so that its guarantee is not known.
+    pub is_discovered: bool,
     /// Patterns with `*` for the tables of an SQLite file that hold no work.
     pub not_pending: Vec<String>,
     /// The time between two reads while the output changes.
@@ -149,6 +155,29 @@ pub struct Output {
 }
 
 impl Output {
+    /// The time between two reads of an output, unless it says otherwise, ns.
+    pub const PERIOD_NS: Nanos = 50_000_000;
+
+    /// An output with all defaults.
+    pub fn new(name: &str, nodes: &[String], source: Source) -> Output {
+        Output {
+            name: name.to_string(),
+            nodes: nodes.to_vec(),
+            source,
+            key: Vec::new(),
+            compare: Compare::Multiset,
+            ignore: Vec::new(),
+            rows: None,
+            claims: Claims::ExactlyOnce,
+            is_end_to_end: false,
+            is_ordered: false,
+            is_independent: false,
+            is_discovered: false,
+            not_pending: Vec::new(),
+            period_ns: Output::PERIOD_NS,
+        }
+    }
+
     /// Whether it looks for rows that no run may have.
     pub fn must_be_empty(&self) -> bool {
         self.rows.as_ref().is_some_and(Vec::is_empty)
@@ -166,6 +195,8 @@ pub enum Source {
         query: String,
     },
     Channel(Channel),
+    /// The keys of Redis that match a pattern with `*`.
+    Keys(String),
     /// A pattern with `*`. It is relative to the folder of each node, or starts with `$RUN/`.
     Files(String),
     /// A script that prints the rows.

@@ -2,6 +2,7 @@
 
 use super::cells::is_beside;
 use super::rows::{Row, View, counted};
+use super::{Output, Store};
 use crate::servers::Holdings;
 use aftermath_units::Nanos;
 use serde::{Deserialize, Serialize};
@@ -19,6 +20,12 @@ pub struct ApplicationPlan {
     /// Whether the sequences of SQL servers and stand-ins jump ahead before the load, as they do after
     /// a rollback or a repeated call.
     pub skips_sequences: bool,
+    /// Whether it matters when the rows of this reference run arrive.
+    pub is_timed: bool,
+    /// Whether the run is made to find the outputs, and so has none.
+    pub is_discovery: bool,
+    /// The outputs of an application whose scenario has none.
+    pub discovered: Vec<Output>,
     /// The rows that the run waits for, by output; `None` if they are not known.
     pub goals: Vec<Option<Goal>>,
     /// The messages that the reference runs reject. Any other that is refused is sent again later.
@@ -73,6 +80,10 @@ pub struct Observation {
     pub probe_ns: Option<Nanos>,
     /// What the servers held at the end.
     pub holdings: Holdings,
+    /// The stores before the load. Only the shifted reference run and a discovery list them.
+    pub stores_before: Vec<Store>,
+    /// The stores at the end of a reference run. A discovery leaves out those that keep changing.
+    pub stores: Vec<Store>,
     /// For how long nothing had changed when the run ended; `None` if it ended at its limit, while
     /// outputs or holdings were still changing.
     pub quiet_for_ns: Option<Nanos>,

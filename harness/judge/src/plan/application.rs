@@ -38,6 +38,10 @@ pub enum Variation {
     /// All inputs but the probe at once, as a program finds them after an outage. That shows which
     /// rows are batches.
     Backlog,
+    /// The inputs come this far apart, ns, which shows the rows of each one.
+    Spaced(Nanos),
+    /// A run without outputs, which shows the places that the inputs change.
+    Discovery,
     /// Each message is sent so many times, which shows what a missing or resent input leads to.
     Copies(Vec<u32>),
     /// The run lasts this long, ns, which shows what the passing of time alone changes.
@@ -81,8 +85,18 @@ pub fn reference(
     let own = plan.application.as_mut().expect("the plan is complete");
     own.is_reference = true;
     match variation {
-        // Its points give the cost of an input.
-        Variation::Plain => plan.follows_steps = spec.deterministic,
+        Variation::Plain => {
+            // Its points give the cost of an input, and its times say when rows are due.
+            plan.follows_steps = spec.deterministic;
+            own.is_timed = true;
+        }
+        Variation::Spaced(gap_ns) => {
+            own.is_timed = true;
+            for (place, send) in (0..).zip(&mut own.sends) {
+                send.due_ns += place * gap_ns;
+            }
+        }
+        Variation::Discovery => own.is_discovery = true,
         Variation::Shifted => {
             plan.seed = 1;
             own.skips_sequences = true;

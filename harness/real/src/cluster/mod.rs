@@ -93,7 +93,7 @@ impl Hosts for Cluster {
     fn execute(&self, request: &Request) -> Result<Response, RunError> {
         self.check(request)?;
         let plan = workload(request)?;
-        let mut recorded = sandbox::run(&self.spec, plan)?;
+        let mut recorded = sandbox::run(&self.spec.for_plan(plan.application.as_ref()), plan)?;
         reference::check_outage(&self.spec, plan, &mut recorded);
         Ok(Response::Workload(recorded))
     }
@@ -128,7 +128,7 @@ impl Hosts for Cluster {
             return Err(RunError::unsupported("a cluster in real time cannot be stopped"));
         }
         self.check(&Request::Workload(plan.clone()))?;
-        Ok(sandbox::stop::run_until(&self.spec, plan, at_ns)?)
+        Ok(sandbox::stop::run_until(&self.spec.for_plan(plan.application.as_ref()), plan, at_ns)?)
     }
 
     fn capabilities(&self) -> Capabilities {

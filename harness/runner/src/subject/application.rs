@@ -1,6 +1,6 @@
 //! Makes a run of an application together with the reference runs that it is judged by.
 
-use crate::judge::application::{ApplicationRun, Expectation, record};
+use crate::judge::application::{ApplicationRun, Expectation, discovered_outputs, record};
 use crate::judge::history::HistoryRun;
 use crate::judge::record::RunId;
 use crate::plan::application::{Variation, reference};
@@ -34,16 +34,16 @@ impl<'a> ApplicationCase<'a> {
     /// # Errors
     /// Returns the cause, with the end of the log.
     pub fn try_without_faults(&self, plan: &WorkloadPlan) -> Result<(), String> {
-        self.reference(plan, &Variation::Plain).map(drop)
+        self.reference(&self.with_outputs(plan)?, &Variation::Plain).map(drop)
     }
 
     /// The plan with what the reference runs have shown, if they have a result.
     pub fn informed(&self, plan: &WorkloadPlan) -> WorkloadPlan {
-        let mut informed = plan.clone();
-        if let Ok(expectation) = self.expectation(plan) {
-            expectation.inform(&mut informed);
+        let (mut plan, expectation) = self.expectation(plan);
+        if let Ok(expectation) = expectation {
+            expectation.inform(&mut plan);
         }
-        informed
+        plan
     }
 
     /// Makes a run and judges it. `folder` is where its files will be, relative to the report.
@@ -53,25 +53,51 @@ impl<'a> ApplicationCase<'a> {
         id: RunId,
         folder: Option<String>,
     ) -> (Record, Result<Recorded, RunError>) {
-        let ApplicationCase { scenario, case, spec, application } = *self;
-        let expectation = &self.expectation(plan);
-        let informed = &self.informed(plan);
+        let ApplicationCase { scenario, case, .. } = *self;
+        let (plan, expectation) = &self.expectation(plan);
+        let spec = &*self.spec.for_plan(plan.application.as_ref());
+        let application = spec.application.as_ref().expect("it is an application");
+        let mut informed = plan.clone();
         let mut result = match expectation {
-            Ok(_) => case.config.service.hosts.record(informed),
+            Ok(expectation) => {
+                expectation.inform(&mut informed);
+                case.config.service.hosts.record(&informed)
+            }
             Err(why) => Ok(Recorded { impossible: Some(why.clone()), ..Recorded::default() }),
         };
-        let run = HistoryRun { scenario, case, plan: informed, result: &result, folder };
+        let run = HistoryRun { scenario, case, plan: &informed, result: &result, folder };
         let references = &|variation: &Variation| self.reference(plan, variation);
         let record =
             record(&ApplicationRun { run, spec, application, expectation, references }, id);
         if let (Ok(recorded), Ok(expectation)) = (&mut result, expectation) {
-            self.add_row_files(recorded, &expectation.plain);
+            add_row_files(application, recorded, &expectation.plain);
         }
         (record, result)
     }
 
-    fn expectation(&self, plan: &WorkloadPlan) -> Result<Expectation, String> {
-        Expectation::new(self.application, &|variation| self.reference(plan, variation))
+    /// The plan with the outputs that a run discovers, if the scenario has none.
+    fn with_outputs(&self, plan: &WorkloadPlan) -> Result<WorkloadPlan, String> {
+        let mut plan = plan.clone();
+        if self.application.outputs.is_empty() {
+            let outputs = discovered_outputs(&*self.reference(&plan, &Variation::Discovery)?)?;
+            let own = plan.application.as_mut().expect("it is the plan of an application");
+            own.goals = vec![None; outputs.len()];
+            own.discovered = outputs;
+        }
+        Ok(plan)
+    }
+
+    /// The plan with its outputs, and what the main reference runs say about those.
+    fn expectation(&self, plan: &WorkloadPlan) -> (WorkloadPlan, Result<Expectation, String>) {
+        let plan = match self.with_outputs(plan) {
+            Ok(plan) => plan,
+            Err(why) => return (plan.clone(), Err(why)),
+        };
+        let spec = self.spec.for_plan(plan.application.as_ref());
+        let application = spec.application.as_ref().expect("it is an application");
+        let expectation =
+            Expectation::new(application, &|variation| self.reference(&plan, variation));
+        (plan, expectation)
     }
 
     fn reference(
@@ -87,14 +113,14 @@ impl<'a> ApplicationCase<'a> {
             None => Ok(run),
         }
     }
+}
 
-    /// Keeps the rows of each output beside the logs, in files that `aftermath compare` reads.
-    fn add_row_files(&self, run: &mut Recorded, plain: &Recorded) {
-        let logs = run.application.outputs.iter().zip(&plain.application.outputs);
-        for (output, (own, normal)) in self.application.outputs.iter().zip(logs) {
-            run.logs.push((format!("{}.jsonl", output.name), json_lines(&own.rows)));
-            run.logs.push((format!("{}.reference.jsonl", output.name), json_lines(&normal.rows)));
-        }
+/// Keeps the rows of each output beside the logs, in files that `aftermath compare` reads.
+fn add_row_files(application: &Application, run: &mut Recorded, plain: &Recorded) {
+    let logs = run.application.outputs.iter().zip(&plain.application.outputs);
+    for (output, (own, normal)) in application.outputs.iter().zip(logs) {
+        run.logs.push((format!("{}.jsonl", output.name), json_lines(&own.rows)));
+        run.logs.push((format!("{}.reference.jsonl", output.name), json_lines(&normal.rows)));
     }
 }
 

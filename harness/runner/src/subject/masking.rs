@@ -31,6 +31,10 @@ pub fn mask_record(secrets: &Secrets, record: &mut Record) {
         if let Some(application) = &mut history.application {
             mask_texts(secrets, &mut application.held);
             mask_texts(secrets, &mut application.causes);
+            mask_texts(secrets, &mut application.unwatched);
+            for output in &mut application.outputs {
+                mask_texts(secrets, &mut output.definition);
+            }
         }
     }
 }

@@ -27,6 +27,9 @@ pub struct Application {
     /// What to write in the scenario if the application is meant to behave as it did.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub remedies: Vec<String>,
+    /// The tables, streams and calls that the inputs change, and that no output names.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub unwatched: Vec<String>,
     /// The work that the servers still held at the end, as phrases that begin with a count.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub held: Vec<String>,
@@ -66,6 +69,9 @@ pub struct Output {
     pub recovery_time: Time,
     /// The time between two reads of the output. Its times are no more exact than that.
     pub period_ns: u64,
+    /// If the output was discovered, the lines that add it to a scenario.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub definition: Vec<String>,
 }
 
 /// What the application did from its first input to its last output, without faults.

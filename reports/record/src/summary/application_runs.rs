@@ -27,6 +27,8 @@ pub struct ApplicationRuns {
     pub runs_with_unacknowledged: u64,
     /// The remedies of all runs.
     pub remedies: BTreeSet<String>,
+    /// The places that the inputs change, and that no output names.
+    pub unwatched: BTreeSet<String>,
 }
 
 /// One output over the runs of a row.
@@ -45,6 +47,8 @@ pub struct OutputRuns {
     pub left_out: BTreeSet<String>,
     /// The longest time between two reads of the output in any run, ns.
     pub period_ns: u64,
+    /// If it was discovered, the lines that add it to a scenario.
+    pub definition: Vec<String>,
     numbers: BTreeMap<Quantity, Spread>,
 }
 
@@ -66,6 +70,7 @@ impl ApplicationRuns {
             self.least_quiet_ns = Some(self.least_quiet_ns.unwrap_or(quiet_ns).min(quiet_ns));
         }
         self.remedies.extend(application.remedies.iter().cloned());
+        self.unwatched.extend(application.unwatched.iter().cloned());
         let is_partial = (1..application.offered).contains(&application.acknowledged);
         self.runs_with_unacknowledged += u64::from(is_partial);
     }
@@ -81,6 +86,7 @@ impl OutputRuns {
             is_broken: false,
             left_out: BTreeSet::new(),
             period_ns: 0,
+            definition: output.definition.clone(),
             numbers: Quantity::OF_OUTPUTS.map(|quantity| (quantity, Spread::default())).into(),
         }
     }

@@ -92,6 +92,14 @@ pub fn left_out<'a>(output: &str, columns: impl IntoIterator<Item = &'a String>)
     format!("generated in {output}, and so not compared by value: {columns}")
 }
 
+/// The note on the places that no output names.
+pub fn unwatched<'a>(stores: impl IntoIterator<Item = &'a String>) -> String {
+    format!(
+        "no output names {}, which the inputs change",
+        list(stores.into_iter().cloned().collect())
+    )
+}
+
 /// The note on how long a run has waited before it was called held.
 pub fn waited(quiet_ns: u64) -> String {
     format!("waited {} for redeliveries; a later one would not be seen", time(quiet_ns as f64))

@@ -16,6 +16,9 @@ pub(super) fn measurements(record: &Record, application: &Application) -> Vec<St
     for output in application.outputs.iter().filter(|output| !output.left_out.is_empty()) {
         lines.push(words::left_out(&output.name, &output.left_out));
     }
+    if !application.unwatched.is_empty() {
+        lines.push(words::unwatched(&application.unwatched));
+    }
     lines.extend(application.remedies.iter().cloned());
     if record.status == Status::Held && !record.faults.is_empty() {
         lines.push(format!("the run {}", words::waited(application.quiet_ns)));

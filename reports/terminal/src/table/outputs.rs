@@ -2,7 +2,7 @@
 
 use super::text::{lines, paragraph, write};
 use crate::grid::{BOLD, DIM};
-use crate::outputs::{self, COSTS_TITLE, SWEPT_TITLE};
+use crate::outputs::{self, COSTS_TITLE, DISCOVERED_TITLE, SWEPT_TITLE};
 use crate::screen::Screen;
 use aftermath_record::summary::row::Row;
 
@@ -34,5 +34,12 @@ pub(super) fn of_sweep(rows: &[Row], screen: Screen) -> String {
 
 fn notes(rows: &[Row], screen: Screen) -> String {
     let notes = outputs::notes(rows);
-    notes.iter().map(|note| lines(&format!("* {note}"), 2, DIM, screen.colour)).collect()
+    let mut text: String =
+        notes.iter().map(|note| lines(&format!("* {note}"), 2, DIM, screen.colour)).collect();
+    let definitions = outputs::definitions(rows);
+    if !definitions.is_empty() {
+        let title = paragraph(DISCOVERED_TITLE, 0, BOLD, screen.colour);
+        text += &format!("\n{title}\n{}\n", definitions.join("\n"));
+    }
+    text
 }

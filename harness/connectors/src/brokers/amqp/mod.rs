@@ -10,7 +10,7 @@ mod wire;
 use super::binary::{Decoder, Encoder, malformed};
 use super::link::{Address, Link, Session};
 use crate::{Connector, Context, SendError, pattern, rows};
-use aftermath_core::application::{Channel, Destination, Message, Row, Source};
+use aftermath_core::application::{Channel, Destination, Message, Row, Source, Store};
 use aftermath_core::servers::{Holdings, Server};
 use counts::QueueCounts;
 use serde::de::IgnoredAny;
@@ -82,6 +82,16 @@ impl Connector for Amqp {
             return Err(io::Error::other("RabbitMQ has outputs only with `queue`"));
         };
         self.link.query(|broker, address| broker.rows(queue, address))
+    }
+
+    /// A queue that has a consumer is empty in the end, and so needs no mark as transit.
+    fn stores(&mut self) -> io::Result<Vec<Store>> {
+        let counts = self.link.query(|broker, address| broker.counts(address))?;
+        let store_of = |QueueCounts { queue, ready, unacknowledged }| {
+            let source = Source::Channel(Channel::Queue(queue.clone()));
+            Store::of_size(&queue, source, ready + unacknowledged)
+        };
+        Ok(counts.into_iter().map(store_of).collect())
     }
 
     fn holdings(&mut self, outputs: &[&Source]) -> io::Result<Holdings> {

@@ -17,7 +17,7 @@ mod wire;
 
 use super::link::{Address, Link, Session};
 use crate::{Connector, Context, SendError, pattern};
-use aftermath_core::application::{Channel, Destination, Message, Row, Source};
+use aftermath_core::application::{Channel, Destination, Message, Row, Source, Store};
 use aftermath_core::servers::{Holdings, Server};
 use groups::Coordinator;
 use log::PartitionLog;
@@ -86,6 +86,10 @@ impl Connector for Kafka {
         let topic = topic_of(source)
             .ok_or_else(|| io::Error::other("Kafka has outputs only with `topic`"))?;
         self.link.query(|broker, _| broker.rows(topic))
+    }
+
+    fn stores(&mut self) -> io::Result<Vec<Store>> {
+        self.link.query(|broker, _| broker.stores())
     }
 
     fn holdings(&mut self, outputs: &[&Source]) -> io::Result<Holdings> {
@@ -192,6 +196,23 @@ impl Broker {
                  `compression.type` of the broker and of the topic to `uncompressed`"
             ))
         })
+    }
+
+    /// A topic is in transit if a group consumes it, or if Kafka Streams keeps its state there.
+    fn stores(&mut self) -> io::Result<Vec<Store>> {
+        let mut consumed = BTreeSet::new();
+        for group in groups::list(&mut self.connection)? {
+            consumed
+                .extend(groups::committed_offsets(&mut self.connection, &group.name)?.into_keys());
+        }
+        let mut stores = Vec::new();
+        for topic in topics::list(&mut self.connection)? {
+            let size = self.logs(&topic)?.iter().flat_map(PartitionLog::stable_records).count();
+            let is_transit = consumed.contains(&topic) || topic.ends_with("-changelog");
+            let source = Source::Channel(Channel::Topic(topic.clone()));
+            stores.push(Store { is_transit, ..Store::of_size(&topic, source, size as u64) });
+        }
+        Ok(stores)
     }
 
     /// Counts the records after the committed offsets, for each group and each topic that it consumes.

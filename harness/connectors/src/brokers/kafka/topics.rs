@@ -62,13 +62,41 @@ pub fn count_partitions(connection: &mut Connection, topic: &str) -> io::Result<
     let count = response.i32()?;
     for _ in 0..count {
         wire::check(response.i16()?, || format!("find the leaders of `{topic}`"))?;
-        let _index_and_leader = response.take(8)?;
-        for _replicas_and_those_in_sync in 0..2 {
-            let brokers = response.i32()?;
-            response.nullable(i64::from(brokers) * 4)?;
-        }
+        skip_partition(&mut response)?;
     }
     usize::try_from(count).ok().filter(|count| *count > 0).ok_or_else(malformed)
+}
+
+/// The names of all topics but the broker's own.
+pub fn list(connection: &mut Connection) -> io::Result<Vec<String>> {
+    const ALL_TOPICS: i32 = -1;
+    let response = connection.call(METADATA, Encoder::default().i32(ALL_TOPICS).u8(0))?;
+    let mut response = Decoder::new(&response);
+    count_brokers(&mut response)?;
+    let mut names = Vec::new();
+    for _ in 0..response.i32()? {
+        let _code = response.i16()?;
+        let name = response.string()?;
+        if response.u8()? == 0 {
+            names.push(name);
+        }
+        for _ in 0..response.i32()? {
+            let _code = response.i16()?;
+            skip_partition(&mut response)?;
+        }
+    }
+    names.sort();
+    Ok(names)
+}
+
+/// Skips what follows the error code of a partition in a response of `Metadata`.
+fn skip_partition(response: &mut Decoder) -> io::Result<()> {
+    let _index_and_leader = response.take(8)?;
+    for _replicas_and_those_in_sync in 0..2 {
+        let brokers = response.i32()?;
+        response.nullable(i64::from(brokers) * 4)?;
+    }
+    Ok(())
 }
 
 /// Creates a topic with the broker's default settings, unless it exists.

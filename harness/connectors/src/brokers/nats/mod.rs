@@ -9,7 +9,7 @@ mod wire;
 use super::binary::malformed;
 use super::link::{Address, Link, Session};
 use crate::{Connector, Context, SendError, pattern, rows};
-use aftermath_core::application::{Channel, Destination, Message, Row, Source};
+use aftermath_core::application::{Channel, Destination, Message, Row, Source, Store};
 use aftermath_core::servers::{Holdings, Server};
 use base64::Engine;
 use base64::prelude::BASE64_STANDARD;
@@ -65,6 +65,16 @@ impl Connector for Nats {
             return Err(io::Error::other("NATS has outputs only with `stream`"));
         };
         self.link.query(|broker, _| broker.rows(stream))
+    }
+
+    fn stores(&mut self) -> io::Result<Vec<Store>> {
+        let streams = self.link.query(|broker, _| jetstream::streams(&mut broker.connection))?;
+        let store_of = |Stream { config, state, .. }| {
+            let source = Source::Channel(Channel::Stream(config.name.clone()));
+            let store = Store::of_size(&config.name, source, state.messages);
+            Store { is_transit: state.consumer_count > 0, ..store }
+        };
+        Ok(streams.into_iter().map(store_of).collect())
     }
 
     fn holdings(&mut self, outputs: &[&Source]) -> io::Result<Holdings> {

@@ -4,7 +4,9 @@
 use super::description;
 use super::requests::{Delivery, NewRows, Request, TIMEOUT};
 use crate::cluster::client::answer::GREETING;
-use aftermath_connectors::{Connector, SendError, Skips, for_input, for_output, to_server};
+use aftermath_connectors::{
+    Connector, SendError, Skips, for_input, for_output, inventory, to_server,
+};
 use aftermath_core::application::{Application, Row, Source, View, counted};
 use aftermath_core::cluster::ClusterSpec;
 use aftermath_core::servers::{Holdings, Protocol, Server};
@@ -86,6 +88,11 @@ impl<'a> Client<'a> {
                 serde_json::to_string(&self.outputs[output].read_whole(source)?)?
             }
             Request::Holdings => serde_json::to_string(&self.holdings()?)?,
+            Request::Stores => {
+                let context = description::context(TIMEOUT);
+                let stores = inventory(self.spec, self.application, &mut self.servers, &context);
+                serde_json::to_string(&stores)?
+            }
             Request::SkipSequences => serde_json::to_string(&self.skip_sequences()?)?,
         })
     }

@@ -22,6 +22,8 @@ pub enum Request {
     Read { output: usize },
     /// The answer is the `Holdings` of all servers.
     Holdings,
+    /// The answer is the list of each `Store`.
+    Stores,
     /// The answer is `()`.
     SkipSequences,
 }

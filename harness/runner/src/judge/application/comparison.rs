@@ -8,7 +8,6 @@
 //!
 //! A reference run is made only if a difference is left, so a run that holds costs none.
 
-use super::causes;
 use super::copies::{Copies, at_most_once};
 use super::differences::Differences;
 use super::excuses::Excuses;
@@ -18,6 +17,7 @@ use super::references::{References, final_rows};
 use super::shape::Shape;
 use super::state::State;
 use super::stated;
+use super::{causes, discovery};
 use crate::plan::application::Variation;
 use aftermath_core::application::{Application, Output, View};
 use aftermath_core::workload::Recorded;
@@ -80,6 +80,11 @@ impl Comparison<'_> {
             }
         })?;
         excuses.apply(&mut outputs, &chosen.state)?;
+        for (number, compared) in group.iter().zip(&mut outputs) {
+            if self.outputs()[*number].is_discovered {
+                discovery::excuse(&self.outputs()[*number], compared);
+            }
+        }
         Ok(causes::explained(self, group, outputs, &trials, chosen))
     }
 

@@ -18,6 +18,8 @@ const AFTER_LAST_ROW_NS: Nanos = 500 * MILLISECOND;
 pub struct Expectation {
     /// The run of the scenario as it is written.
     pub plain: Arc<Recorded>,
+    /// The run with another seed, other delays and other ids.
+    pub shifted: Arc<Recorded>,
     pub shape: Shape,
     /// What the servers hold at the end of a run without faults.
     pub normal_holdings: Holdings,
@@ -36,8 +38,8 @@ impl Expectation {
         }
         let mut normal_holdings = plain.application.holdings.clone();
         normal_holdings.merge(shifted.application.holdings.clone());
-        let shape = Shape::new(&application.outputs, views, [Arc::clone(&plain), shifted]);
-        Ok(Expectation { plain, shape, normal_holdings })
+        let shape = Shape::new(&application.outputs, views, [&plain, &shifted].map(Arc::clone));
+        Ok(Expectation { plain, shifted, shape, normal_holdings })
     }
 
     /// Tells a run which rows to wait for, and lets its load cover all work on the inputs.

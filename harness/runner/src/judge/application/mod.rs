@@ -2,6 +2,8 @@
 //!
 //! | question | file |
 //! |---|---|
+//! | Which outputs does a scenario without any have? | `discovery`, with `stores` |
+//! | Would the outputs show the loss of each input? | `blind_spots` |
 //! | Which rows should each output have? | `expectation` |
 //! | How is each output compared? | `shape`, with `columns` and `row_numbers` |
 //! | What is compared of one run? | `state` |
@@ -18,12 +20,14 @@
 //! | What is missing for the run to hold? | `evidence` |
 //! | What does an input cost? | `cost` |
 
+mod blind_spots;
 mod causes;
 mod columns;
 mod comparison;
 mod copies;
 mod cost;
 mod differences;
+mod discovery;
 mod evidence;
 mod excuses;
 mod expectation;
@@ -36,9 +40,11 @@ mod row_numbers;
 mod shape;
 mod state;
 mod stated;
+mod stores;
 mod timing;
 mod wording;
 
+pub use discovery::outputs as discovered_outputs;
 pub use expectation::Expectation;
 pub use references::References;
 
@@ -47,12 +53,14 @@ use crate::judge::record::{Measurements, RunId, build};
 use crate::judge::service::unreached;
 use crate::judge::status::{AfterHealing, Evidence, Findings};
 use aftermath_core::application::{Application, Sent};
+use aftermath_core::claims::Claims;
 use aftermath_core::cluster::ClusterSpec;
 use aftermath_core::workload::Recorded;
 use aftermath_record::application::{self as section, WORKLOAD};
 use aftermath_record::history::{Availability, History, kind};
 use aftermath_record::record::{Claimed, Counts, Fault, Guarantee, Record, Time};
 use aftermath_record::words;
+use blind_spots::blind_spot;
 use comparison::Comparison;
 use output::Judged;
 use std::collections::BTreeMap;
@@ -87,6 +95,10 @@ pub fn record(judged: &ApplicationRun, id: RunId) -> Record {
             let (outputs, mut doubts) = judge_outputs(&comparison, &faults, &mut section);
             doubts.retain(|doubt| evidence.reference_problem.as_ref() != Some(doubt));
             evidence.undecided.extend(doubts);
+            if evidence.reference_problem.is_none() {
+                evidence.reference_problem = blind_spot(&comparison, spec.deterministic);
+            }
+            section.unwatched = stores::unwatched(&expectation.shifted.application);
             let (counts, held): (Vec<u64>, _) =
                 evidence::held_work(recorded, expectation).into_iter().unzip();
             history.stuck = counts.into_iter().max().filter(|_| evidence.stuck.is_some());
@@ -272,9 +284,10 @@ fn total(outputs: &[section::Output]) -> Counts {
 fn strictest_claim(application: &Application) -> Guarantee {
     let claims: Vec<Guarantee> =
         application.outputs.iter().map(|output| output.claims.guarantee()).collect();
+    let allows = |harm: fn(&Guarantee) -> bool| !claims.is_empty() && claims.iter().all(harm);
     Guarantee {
-        gap: claims.iter().all(|claim| claim.gap),
-        duplicates: claims.iter().all(|claim| claim.duplicates),
-        ..claims[0]
+        gap: allows(|claim| claim.gap),
+        duplicates: allows(|claim| claim.duplicates),
+        ..Claims::ExactlyOnce.guarantee()
     }
 }

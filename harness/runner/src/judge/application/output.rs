@@ -2,6 +2,7 @@
 
 use super::comparison::{Compared, Comparison};
 use super::differences::Differences;
+use super::discovery::definition;
 use super::references::final_rows;
 use super::timing::{Times, Timing, as_lower_bound};
 use super::{stated, wording};
@@ -41,6 +42,7 @@ impl Judged {
                 downtime: Time::None,
                 recovery_time: Time::None,
                 period_ns: output.period_ns,
+                definition: if output.is_discovered { definition(output) } else { Vec::new() },
             },
             anomalies: Vec::new(),
             times: vec![Times::default(); faults.len()],

@@ -137,12 +137,12 @@ pub fn read(
     Some(application)
 }
 
-/// The entries of `[inputs]` or `[outputs]`, with their names checked. A table without any gives
-/// one `None`, since that is an error.
+/// The entries of `[inputs]` or `[outputs]`, with their names checked. No input is an error, and
+/// gives one `None`.
 fn entries<'a>(settings: &'a Settings<'a>, table: &str) -> Vec<Option<Entry<'a>>> {
     let entries = Entry::all(settings, table);
-    if entries.is_empty() {
-        report_missing(settings, table);
+    if entries.is_empty() && table == "inputs" {
+        report_missing_input(settings);
         return vec![None];
     }
     let mut names: Vec<&str> = Vec::new();
@@ -155,22 +155,18 @@ fn entries<'a>(settings: &'a Settings<'a>, table: &str) -> Vec<Option<Entry<'a>>
     entries
 }
 
-fn report_missing(settings: &Settings, table: &str) {
-    let singular = table.trim_end_matches('s');
+fn report_missing_input(settings: &Settings) {
     let in_file = &settings.document.value;
-    let is_malformed = settings.get(table).is_some_and(Value::is_null)
-        || in_file[table].as_object().is_some_and(|keys| keys.values().any(Value::is_string));
+    let is_malformed = settings.get("inputs").is_some_and(Value::is_null)
+        || in_file["inputs"].as_object().is_some_and(|keys| keys.values().any(Value::is_string));
     // A misspelt or malformed table has its own error.
-    if in_file.get(singular).is_some() || is_malformed {
+    if in_file.get("input").is_some() || is_malformed {
         return;
     }
-    let (other, example) = match table {
-        "inputs" => ("outputs", "http = \"POST http://api:8000/orders\""),
-        _ => ("inputs", "sql = \"select id from orders\""),
-    };
-    let problem = Problem::new(format!("an application needs at least one {singular}"));
-    let place = if settings.get(table).is_some() { table } else { other };
-    settings.key_error(place, problem.help(format!("add [{table}.NAME] with, say, {example}")));
+    let problem = Problem::new("an application needs at least one input");
+    let place = if settings.get("inputs").is_some() { "inputs" } else { "outputs" };
+    let help = "add [inputs.NAME] with, say, http = \"POST http://api:8000/orders\"";
+    settings.key_error(place, problem.help(help));
 }
 
 /// Names become parts of file names and of message ids, so they are plain and differ in more than

@@ -10,7 +10,6 @@ use aftermath_systems::protocol::{MILLISECOND, Nanos};
 use aftermath_tables::diagnostic::Problem;
 use serde_json::Value;
 
-const PERIOD_NS: Nanos = 50 * MILLISECOND;
 /// Each read of a command starts a process, so a command is read less often.
 const COMMAND_PERIOD_NS: Nanos = 500 * MILLISECOND;
 
@@ -27,7 +26,7 @@ pub fn read(entry: &Entry, spec: &ClusterSpec) -> Option<Output> {
         entry.reject("not_pending", "an output without `sqlite`", "write it in [servers] instead");
     }
     let (nodes, source) = source(entry, &table, kind, text, spec)?;
-    let default_period_ns = if kind == "command" { COMMAND_PERIOD_NS } else { PERIOD_NS };
+    let default_period_ns = if kind == "command" { COMMAND_PERIOD_NS } else { Output::PERIOD_NS };
     let output = Output {
         name: entry.name.clone(),
         nodes,
@@ -40,6 +39,7 @@ pub fn read(entry: &Entry, spec: &ClusterSpec) -> Option<Output> {
         is_end_to_end: table.end_to_end,
         is_ordered: table.ordered,
         is_independent: table.independent,
+        is_discovered: false,
         not_pending: table.not_pending,
         period_ns: table.every.map_or(default_period_ns, Positive::ns),
     };
@@ -124,6 +124,7 @@ fn source(
             let source = match places::channel(kind, text) {
                 Some(channel) => Source::Channel(channel),
                 None if kind == "sql" => Source::Sql(text.to_string()),
+                None if kind == "keys" => Source::Keys(text.to_string()),
                 None => Source::Calls(calls(entry, text)),
             };
             Some((vec![server.node], source))

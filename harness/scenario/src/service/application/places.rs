@@ -29,7 +29,7 @@ fn protocols_of(kind: &str) -> (&'static [Protocol], &'static str) {
     match kind {
         "topic" => (&[Protocol::Kafka], "kafka"),
         "stream" => (&[Protocol::Redis, Protocol::Nats], "redis"),
-        "list" => (&[Protocol::Redis], "redis"),
+        "list" | "keys" => (&[Protocol::Redis], "redis"),
         "queue" => (&[Protocol::Amqp], "rabbitmq"),
         "calls" => (&[Protocol::StandIn], "http"),
         _ => (&[Protocol::Postgres, Protocol::Mysql], "postgres"),

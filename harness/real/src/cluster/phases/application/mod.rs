@@ -23,6 +23,7 @@
 //! | `refusals` | sends the refused ones again after the faults |
 //! | `outputs` | polls and reads the outputs |
 //! | `settle` | decides when the run has waited long enough |
+//! | `stores` | lists the places that have data |
 
 mod ask;
 mod inputs;
@@ -30,6 +31,7 @@ mod outputs;
 mod progress;
 mod refusals;
 mod settle;
+mod stores;
 mod warm_up;
 
 use super::{actions, schedule};
@@ -45,6 +47,7 @@ pub fn prepare(run: &'static Run) -> Result<&'static Progress> {
     // Like the run itself, this lives until the process ends.
     let progress = Box::leak(Box::new(Progress::new(run)));
     warm_up::warm_up(progress)?;
+    stores::list_before_load(progress)?;
     outputs::read_initial_rows(progress)?;
     Ok(progress)
 }
@@ -72,7 +75,8 @@ pub fn execute(progress: &'static Progress) -> Result<()> {
     run.is_waiting_out.store(true, Ordering::SeqCst);
     sender.send_probe()?;
     refusals::send_again(progress, &sender)?;
-    settle::settle(progress)
+    settle::settle(progress)?;
+    stores::list_at_end(progress)
 }
 
 /// Sends the inputs beside the faults. An input may wait for a fault to heal, so the end of the load

@@ -72,9 +72,7 @@ fn needs_times(progress: &Progress, output: usize) -> Result<bool> {
     let run = progress.run;
     let has_probed = run.recorded.lock().application.probe_ns.is_some();
     if progress.plan.is_reference {
-        // The plain reference run says when rows are due, and it is the one that lists its points.
-        let is_plain = run.plan.follows_steps || !run.spec.deterministic;
-        return Ok(is_plain && !has_probed);
+        return Ok((progress.plan.is_timed || !run.spec.deterministic) && !has_probed);
     }
     match &progress.plan.goals[output] {
         Some(goal) if has_probed => {

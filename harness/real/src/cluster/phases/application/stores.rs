@@ -1,0 +1,40 @@
+//! Lists the stores of an application in its reference runs, to show what no output watches.
+
+use super::ask::{SENDER, ask_patiently};
+use super::progress::Progress;
+use crate::cluster::builtin::requests::Request;
+use crate::error::{Error, Result};
+use aftermath_core::application::Store;
+use std::thread::sleep;
+use std::time::Duration;
+
+/// A discovery looks again after this long, or after its quiet time if that is shorter.
+const SECOND_LOOK: Duration = Duration::from_secs(70);
+
+pub fn list_before_load(progress: &Progress) -> Result<()> {
+    if progress.plan.skips_sequences || progress.plan.is_discovery {
+        let stores = list(progress)?;
+        progress.run.recorded.lock().application.stores_before = stores;
+    }
+    Ok(())
+}
+
+pub fn list_at_end(progress: &Progress) -> Result<()> {
+    if !progress.plan.is_reference {
+        return Ok(());
+    }
+    let mut stores = list(progress)?;
+    // A table of heartbeats would keep a run from ever getting quiet.
+    if progress.plan.is_discovery {
+        sleep(SECOND_LOOK.min(Duration::from_nanos(progress.plan.quiet_ns)));
+        let later = list(progress)?;
+        stores.retain(|store| later.contains(store));
+    }
+    progress.run.recorded.lock().application.stores = stores;
+    Ok(())
+}
+
+fn list(progress: &Progress) -> Result<Vec<Store>> {
+    ask_patiently(progress.run, SENDER, Request::Stores)?
+        .map_err(|why| Error::Harness(format!("cannot list the tables and streams: {why}")))
+}

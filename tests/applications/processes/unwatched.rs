@@ -1,0 +1,80 @@
+//! The shop of the template with outputs that miss some of its data, and with none.
+
+use super::project::Project;
+use crate::support::text_of;
+use aftermath_record::record::{Record, Status};
+
+const CRASHES: [&str; 6] =
+    ["--step", "answer POST /orders", "--step", "POST /charges", "--faults", "process-crash"];
+
+/// The shop with these lines in the place of its outputs.
+fn shop_with(outputs: &str) -> Project {
+    let project = Project::impatient_shop();
+    let text = text_of(&project.folder.at("shop.toml"));
+    let own = &text[text.find("[outputs.").unwrap()..text.find("[[case]]").unwrap()];
+    project.edit("shop.toml", own, &format!("{outputs}\n"));
+    project
+}
+
+fn sweep(project: &Project, case: &str, exit_code: i32) -> String {
+    let command = [&["sweep", "shop.toml", "--case", case], &CRASHES[..]].concat();
+    project.aftermath(&command).exits(exit_code).stdout
+}
+
+fn at_step<'a>(records: &'a [Record], step: &str) -> &'a Record {
+    let steps = |record: &'a Record| record.history.as_ref().unwrap().steps.trial.iter();
+    records.iter().find(|record| steps(record).any(|tried| tried.step.starts_with(step))).unwrap()
+}
+
+#[test]
+#[ignore = "gate"]
+fn an_output_that_has_only_some_orders_is_blind() {
+    for (end, unseen) in
+        [("limit 3", "orders-4 and 1 further input"), ("desc limit 3", "orders-1,")]
+    {
+        let query = format!("select id from orders order by id {end}");
+        let project = shop_with(&format!("[outputs.orders]\nsqlite = 'shop.db'\nsql = '{query}'"));
+        sweep(&project, "correct", 3);
+        let record = &project.records()[0];
+        let reason = &record.reasons[0];
+        assert!(
+            reason.starts_with(&format!("no output would show the loss of {unseen}")),
+            "{reason}"
+        );
+        assert!(reason.contains("the table `orders` in shop.db"), "{reason}");
+        assert_eq!(record.application().unwrap().unwatched, ["the calls `POST /charges` to bank"]);
+    }
+}
+
+#[test]
+#[ignore = "gate"]
+fn a_filter_that_writes_only_its_position_and_a_log_holds() {
+    let project = shop_with("[outputs.orders]\nsqlite = 'shop.db'\nsql = 'select * from orders'");
+    let filter = "    database.execute('create table if not exists offsets (name primary key, id)')
+    database.execute('insert or replace into offsets values (1, ?)', [order])
+    print('got', order, file=open('shop.log', 'a'))
+    if amount == 7:
+        return
+    # A customer";
+    project.edit("shop.py", "    # A customer", filter);
+    sweep(&project, "correct", 0);
+}
+
+#[test]
+#[ignore = "gate"]
+fn discovered_outputs_break_on_a_loss_and_ask_about_a_duplicate() {
+    let project = shop_with("");
+    let printed = sweep(&project, "buggy", 1);
+    let records = project.records();
+    assert_eq!(at_step(&records, "answer POST /orders").status, Status::Broken);
+    let duplicated = at_step(&records, "POST /charges");
+    assert_eq!(duplicated.status, Status::Inconclusive);
+    assert!(duplicated.reasons[0].contains(r#"guarantee = "exactly-once""#), "{duplicated:?}");
+    sweep(&project, "correct", 0);
+
+    let pasted =
+        &printed[printed.find("\n[outputs.").unwrap()..printed.find("\ncost per").unwrap()];
+    let project = shop_with(pasted);
+    sweep(&project, "buggy", 1);
+    assert_eq!(at_step(&project.records(), "POST /charges").status, Status::Broken);
+}
