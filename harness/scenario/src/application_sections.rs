@@ -178,7 +178,8 @@ pub struct OutputTable {
     /// The tables of the `sqlite` file whose rows do not count as pending work. `*` matches any
     /// text.
     pub not_pending: Vec<String>,
-    /// The time between two reads. Default: 50 ms, and 500 ms for a `command`.
+    /// The time between two reads. Default: 50 ms, or 500 ms for a `command`, and at least 0.5 ms for
+    /// each row.
     pub every: Option<Positive>,
 }
 

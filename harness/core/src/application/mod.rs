@@ -152,11 +152,17 @@ pub struct Output {
     pub not_pending: Vec<String>,
     /// The time between two reads while the output changes.
     pub period_ns: Nanos,
+    /// Whether that time is a default, which grows with the output.
+    pub has_default_period: bool,
 }
 
 impl Output {
     /// The time between two reads of an output, unless it says otherwise, ns.
     pub const PERIOD_NS: Nanos = 50_000_000;
+
+    /// Each read takes all rows, so its default period is at least this long for each, ns. The
+    /// cost of a run would otherwise grow with the square of its inputs.
+    const PERIOD_PER_ROW_NS: Nanos = 500_000;
 
     /// An output with all defaults.
     pub fn new(name: &str, nodes: &[String], source: Source) -> Output {
@@ -175,7 +181,14 @@ impl Output {
             is_discovered: false,
             not_pending: Vec::new(),
             period_ns: Output::PERIOD_NS,
+            has_default_period: true,
         }
+    }
+
+    /// The time between two reads while it changes and has so many rows.
+    pub fn period_with(&self, rows: usize) -> Nanos {
+        let per_row_ns = if self.has_default_period { Output::PERIOD_PER_ROW_NS } else { 0 };
+        self.period_ns.max(per_row_ns * rows as u64)
     }
 
     /// Whether it looks for rows that no run may have.

@@ -32,7 +32,9 @@ struct Client<'a> {
     /// One connector for each input, and one for each output. None connects before it is used.
     inputs: Vec<Box<dyn Connector>>,
     outputs: Vec<Box<dyn Connector>>,
-    /// The rows of each output at its last poll, without the columns that the scenario ignores.
+    /// The rows of each output at its last poll.
+    last_read: Vec<Vec<Row>>,
+    /// The same without the columns that the scenario ignores.
     polled: Vec<BTreeMap<Row, u64>>,
 }
 
@@ -72,7 +74,8 @@ impl<'a> Client<'a> {
             }
         }
         let polled = vec![BTreeMap::new(); outputs.len()];
-        Client { spec, application, servers, inputs, outputs, polled }
+        let last_read = vec![Vec::new(); outputs.len()];
+        Client { spec, application, servers, inputs, outputs, last_read, polled }
     }
 
     /// Performs a request, and returns its answer as JSON.
@@ -118,9 +121,16 @@ impl<'a> Client<'a> {
         self.outputs[output].read(&self.application.outputs[output].source)
     }
 
-    fn poll(&mut self, output: usize) -> io::Result<NewRows> {
+    fn poll(&mut self, output: usize) -> io::Result<Option<NewRows>> {
+        let read = self.read(output)?;
+        // Most polls find nothing new, and this is the cheapest way to see that.
+        if read == self.last_read[output] {
+            return Ok(None);
+        }
         let view = View::of(&self.application.outputs[output]);
-        let mut rows: Vec<Row> = self.read(output)?.iter().map(|row| view.project(row)).collect();
+        let mut rows: Vec<Row> = read.iter().map(|row| view.project(row)).collect();
+        let total = rows.len();
+        self.last_read[output] = read;
         let present = counted(rows.iter().cloned());
         if present == self.polled[output] {
             return Ok(None);
@@ -133,7 +143,7 @@ impl<'a> Client<'a> {
             }
             _ => true,
         });
-        Ok(Some(rows))
+        Ok(Some(NewRows { rows, total }))
     }
 
     fn holdings(&mut self) -> io::Result<Holdings> {

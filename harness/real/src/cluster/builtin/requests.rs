@@ -16,7 +16,7 @@ pub enum Request {
     /// Makes one attempt. The answer is a [`Delivery`].
     Send { message: usize, is_redelivery: bool },
     /// Compares an output with the last read. The answer is `None` if nothing has changed, and
-    /// otherwise the new rows, as [`NewRows`].
+    /// otherwise [`NewRows`].
     Poll { output: usize },
     /// The answer is the `Reading` of an output.
     Read { output: usize },
@@ -28,7 +28,13 @@ pub enum Request {
     SkipSequences,
 }
 
-pub type NewRows = Option<Vec<Row>>;
+/// What a poll has found in an output that has changed.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct NewRows {
+    pub rows: Vec<Row>,
+    /// The number of all its rows.
+    pub total: usize,
+}
 
 /// The outcome of one attempt to send a message.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]

@@ -91,8 +91,9 @@ pub fn judge(
         };
         differences = differences.while_pending();
     }
-    let timing =
-        Timing { view: &view, number, period_ns: output.period_ns, run, plain, is_pending };
+    let most_rows = final_rows(run, number).len().max(final_rows(plain, number).len());
+    let period_ns = output.period_with(most_rows);
+    let timing = Timing { view: &view, number, period_ns, run, plain, is_pending };
     if !output.must_be_empty() {
         judged.times = timing.measure(faults);
     }

@@ -25,7 +25,7 @@ const PAUSE_MAX: Duration = Duration::from_secs(20);
 pub fn read_initial_rows(progress: &Progress) -> Result<()> {
     let outputs = 0..progress.application.outputs.len();
     let results = in_parallel(outputs, |output| {
-        if let Ok(Some(rows)) = poll(progress, output)? {
+        if let Ok(Some(NewRows { rows, .. })) = poll(progress, output)? {
             add_change(progress, output, Change { at_ns: 0, gap_ns: 0, rows });
         }
         Ok(())
@@ -39,7 +39,7 @@ pub fn read_initial_rows(progress: &Progress) -> Result<()> {
 /// have to notice a change at all.
 pub fn watch(progress: &Progress, output: usize) -> Result<()> {
     let run = progress.run;
-    let period = Duration::from_nanos(progress.application.outputs[output].period_ns);
+    let mut period = Duration::from_nanos(progress.application.outputs[output].period_ns);
     let fast_periods = if period >= COSTLY_PERIOD { COSTLY_FAST_PERIODS } else { FAST_PERIODS };
     let mut asked_ns = 0;
     let mut is_timed = true;
@@ -59,7 +59,8 @@ pub fn watch(progress: &Progress, output: usize) -> Result<()> {
             return Ok(());
         }
         let previous_ns = std::mem::replace(&mut asked_ns, run.now_ns());
-        if let Ok(Some(rows)) = poll(progress, output)? {
+        if let Ok(Some(NewRows { rows, total })) = poll(progress, output)? {
+            period = Duration::from_nanos(progress.application.outputs[output].period_with(total));
             let at_ns = run.now_ns();
             let gap_ns = if is_timed { at_ns - previous_ns } else { 0 };
             add_change(progress, output, Change { at_ns, gap_ns, rows });
@@ -83,7 +84,7 @@ fn needs_times(progress: &Progress, output: usize) -> Result<bool> {
     }
 }
 
-fn poll(progress: &Progress, output: usize) -> Result<Result<NewRows, String>> {
+fn poll(progress: &Progress, output: usize) -> Result<Result<Option<NewRows>, String>> {
     ask(progress.run, reader(output), Request::Poll { output })
 }
 
@@ -104,7 +105,7 @@ pub fn read_all(progress: &Progress) -> Result<()> {
 fn read(progress: &Progress, output: usize) -> Result<()> {
     let run = progress.run;
     let reading = ask_patiently::<Reading>(run, reader(output), Request::Read { output })?;
-    if let Ok(Some(rows)) = poll(progress, output)? {
+    if let Ok(Some(NewRows { rows, .. })) = poll(progress, output)? {
         add_change(progress, output, Change { at_ns: run.now_ns(), gap_ns: 0, rows });
     }
     if let (Err(why), true) = (&reading, progress.plan.is_reference) {
