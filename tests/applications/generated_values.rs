@@ -231,3 +231,35 @@ fn a_sum_of_floats_may_be_added_in_any_order() {
     assert_held(&model.judge(&[1, 2, 4, 3, 5, 6]));
     assert_wrong(&model.judge(&LOSES_3), "total is 214.9 instead of 219.31 for the last row");
 }
+
+#[test]
+fn a_number_from_a_sequence_must_not_stay_zero() {
+    let receipts: Rows =
+        |world| with(world, "receipt", |at, _| (world.first_serial + at).to_string());
+    let record = Model::new("", receipts).judge_changed(&ALL, set(0, "receipt", Some("0")));
+    assert_wrong(&record, "receipt is 0 instead of set for n = 3");
+}
+
+#[test]
+fn a_constant_beside_a_generated_value_may_be_the_id_of_a_process() {
+    let rows: Rows =
+        |world| with(world, "by", |at, _| format!("pid 57: {}", uuid(world.seed + 1, at)));
+    let judged = |rest: &str| {
+        Model::new("", rows)
+            .judge_changed(&ALL, set(0, "by", Some(&format!("{rest}: {}", uuid(9, 9)))))
+    };
+    assert_inconclusive(&judged("pid 102"), r#"ignore = ["by"]"#);
+    assert_broken(&judged("failed"), [0, 0, 1, 0]);
+}
+
+#[test]
+fn a_column_from_the_inputs_is_no_pointer_whatever_its_name() {
+    let orders: Rows = |world| with(world, "id", |place, _| (place + 1).to_string());
+    let payments: Rows = |world| {
+        let payment =
+            |(id, input): (u64, &Applied)| row([("id", id), ("order_id", input.n), ("sum", 5)]);
+        (1..).zip(world.applied).map(payment).collect()
+    };
+    let model = Model::of_outputs("", &[("orders", "", orders), ("payments", "", payments)]);
+    assert_broken(&model.judge_changed(&ALL, set(1, "order_id", Some("2"))), [1, 1, 0, 0]);
+}

@@ -137,7 +137,7 @@ impl Model {
         let own = plan.application.as_ref().unwrap();
         let probe_ms = own.sends.last().unwrap().due_ns / MS + 15_000;
         let mut applied = Vec::new();
-        for (place, send) in own.sends.iter().chain(&own.probe).enumerate() {
+        for (place, send) in own.sends.iter().chain(&own.probe).chain(&own.late).enumerate() {
             let sent_ms = if place < own.sends.len() { send.due_ns / MS } else { probe_ms };
             let input = Applied { n: send.message as u64 + 1, at_ms: sent_ms + 50 };
             applied.extend(vec![input; send.copies as usize]);
@@ -150,7 +150,8 @@ impl Model {
         let length_ms = (probe_ms + 130_000).max(own.min_length_ns / MS);
         let first_serial = if own.skips_sequences { 1_001 } else { 1 };
         let world = World { applied, seed: plan.seed, first_serial, length_ms };
-        let times_ns = own.sends.iter().map(|send| send.due_ns).chain([probe_ms * MS]);
+        let times_ns =
+            own.sends.iter().map(|send| send.due_ns).chain(vec![probe_ms * MS; 1 + own.late.len()]);
         let history: Vec<Operation> = times_ns.map(acknowledged).collect();
         let sent = history.iter().map(|input| Some(input.completed_ns));
         let application = Observation {

@@ -48,3 +48,10 @@ fn a_query_for_mistakes_must_stay_empty_whatever_was_resent() {
     assert_broken(&model.judge_changed(&REPEATS_3, unknown_once(2)), [0, 0, 0, 1]);
     assert_eq!(Model::new("rows = []", inserts).judge(&ALL).status, Status::Broken);
 }
+
+#[test]
+fn only_a_fault_may_lose_a_stated_row() {
+    let rows: Vec<String> = (1..=7).map(|n| format!("{{ n = {n} }}")).collect();
+    let keys = format!("guarantee = 'at-most-once'\nrows = [{}]", rows.join(", "));
+    assert_eq!(Model::new(&keys, inserts).judge(&ALL).status, Status::Broken);
+}

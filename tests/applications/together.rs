@@ -1,7 +1,7 @@
 //! One run without faults must explain all outputs of a modelled application together.
 
 use super::cases::*;
-use super::model::{Model, Rows, World};
+use super::model::{Applied, Model, Rows, World, row};
 use aftermath_core::application::{Row, Sent};
 use aftermath_core::workload::Recorded;
 use aftermath_record::record::Record;
@@ -113,4 +113,31 @@ fn many_doubtful_inputs_are_explained_one_after_the_other() {
         run.application.sent[..5].fill(given_up(1));
     });
     assert_held(&record);
+}
+
+#[test]
+fn an_input_that_was_accepted_late_may_come_last_in_an_ordered_output() {
+    let ledger: Rows = |world| {
+        let entry = |(place, input): (u64, &Applied)| row([("n", input.n), ("balance", 5 * place)]);
+        (1..).zip(world.applied).map(entry).collect()
+    };
+    let model = Model::new("key = ['n']\nordered = true", ledger);
+    let times = [(1, 50), (2, 150), (4, 1_350), (5, 1_450), (6, 5_050), (3, 9_000)];
+    let applied = times.map(|(n, at_ms)| Applied { n, at_ms });
+    assert_held(&model.judge_timed(&applied, |run| run.application.sent[2].is_late = true));
+    assert_broken(&model.judge_timed(&applied, |_| {}), [0, 0, 4, 0]);
+}
+
+#[test]
+fn a_resend_that_repeats_half_an_input_breaks_at_most_once_end_to_end() {
+    let two_mails: Rows = |world| {
+        let mails = |input: &Applied| [1, 2].map(|mail| row([("n", input.n), ("mail", mail)]));
+        world.applied.iter().flat_map(mails).collect()
+    };
+    let model = Model::new("guarantee = 'at-most-once'\nend_to_end = true", two_mails);
+    let record = model.judge_changed(&REPEATS_3, |run| {
+        run.application.sent[2].unknown = 1;
+        run.application.outputs[0].rows.remove(5);
+    });
+    assert_broken(&record, [0, 1, 0, 0]);
 }

@@ -4,7 +4,7 @@ use crate::connector::{Connector, Context};
 use crate::files::{Files, SHARED_PREFIX};
 use crate::sql::sqlite::Sqlite;
 use crate::{ids, pattern};
-use aftermath_core::application::{Application, Destination, Output, Source, Store};
+use aftermath_core::application::{Application, Destination, Inventory, Output, Source, Store};
 use aftermath_core::cluster::ClusterSpec;
 use std::fs::File;
 use std::io::Read;
@@ -16,37 +16,45 @@ const FILES_MAX: usize = 2_000;
 const SQLITE_MAGIC: &[u8; 16] = b"SQLite format 3\0";
 
 /// The stores of these servers, each of which comes with its node, and of the application's folders.
-/// A place that cannot be listed is left out, since no output depends on that.
 pub fn inventory(
     spec: &ClusterSpec,
     application: &Application,
     servers: &mut [(String, Box<dyn Connector>)],
     context: &Context,
-) -> Vec<Store> {
+) -> Inventory {
     let mut all = Vec::new();
+    let mut failures = Vec::new();
     for role in &spec.roles {
         let nodes = spec.expand(&role.name);
         let mut stores = Vec::new();
         for (_, connector) in servers.iter_mut().filter(|(node, _)| nodes.contains(node)) {
-            stores.extend(connector.stores().unwrap_or_default());
+            stores.extend(listed(&mut **connector, &role.name, &mut failures));
         }
         if role.server.is_none() {
-            stores = in_folders(&nodes, "", context);
+            stores = in_folders(&nodes, "", context, &mut failures);
         }
         for store in stores {
             add(&mut all, Store { on: role.name.clone(), nodes: nodes.clone(), ..store });
         }
     }
-    for store in in_folders(&[], SHARED_PREFIX, context) {
+    for store in in_folders(&[], SHARED_PREFIX, context, &mut failures) {
         add(&mut all, store);
     }
     for store in &mut all {
         let outputs = application.outputs.iter().enumerate();
         store.readers =
             outputs.filter(|(_, output)| reads(output, store)).map(|(at, _)| at).collect();
-        store.is_transit |= is_input(application, store);
+        store.is_input = is_input(application, store);
+        store.is_transit |= store.is_input && matches!(store.source, Source::Channel(_));
     }
-    all
+    Inventory { stores: all, failures }
+}
+
+fn listed(connector: &mut dyn Connector, place: &str, failures: &mut Vec<String>) -> Vec<Store> {
+    connector.stores().unwrap_or_else(|error| {
+        failures.push(format!("{place} ({error})"));
+        Vec::new()
+    })
 }
 
 /// Adds a store to a list. Those of one name, such as a file on each node of a role, become one.
@@ -62,7 +70,12 @@ fn add(all: &mut Vec<Store>, store: Store) {
 
 /// The tables of the SQLite files in the folders of some nodes or in the shared one, and the other
 /// files there.
-fn in_folders(nodes: &[String], prefix: &str, context: &Context) -> Vec<Store> {
+fn in_folders(
+    nodes: &[String],
+    prefix: &str,
+    context: &Context,
+    failures: &mut Vec<String>,
+) -> Vec<Store> {
     let output = Output::new("files", nodes, Source::Files(String::new()));
     let paths = Files::new(&output, context).matching(&format!("{prefix}**")).unwrap_or_default();
     let mut stores = Vec::new();
@@ -85,7 +98,7 @@ fn in_folders(nodes: &[String], prefix: &str, context: &Context) -> Vec<Store> {
     databases.sort();
     databases.dedup();
     for file in databases {
-        stores.extend(Sqlite::new(&output, &file, context).stores().unwrap_or_default());
+        stores.extend(listed(&mut Sqlite::new(&output, &file, context), &file, failures));
     }
     stores
 }
@@ -132,7 +145,13 @@ fn reads(output: &Output, store: &Store) -> bool {
 fn is_input(application: &Application, store: &Store) -> bool {
     application.inputs.iter().enumerate().any(|(number, input)| match &input.destination {
         Destination::Channel(channel) => store.source == Source::Channel(channel.clone()),
-        Destination::Command(script) => names(script, store),
+        Destination::Command(script) => {
+            // A path such as `/orders` in a request names no table.
+            let name = &store.name;
+            names(script, store)
+                && (matches!(store.source, Source::Files(_))
+                    || !script.contains(&format!("/{name}")))
+        }
         Destination::Sql => {
             let first = application.messages.iter().find(|message| message.input == number);
             first.is_some_and(|message| input.nodes == store.nodes && names(&message.body, store))

@@ -10,12 +10,12 @@ seeds = "0..1"
 servers.bank = { use = "http", idempotency_header = "Idempotency-Key" }
 nodes = [{ role = "api", start = 'exec python3 -S "$HERE/locks.py"' }]
 inputs.orders = { http = "POST http://api:8000/orders", count = 4 }
-outputs.charges.calls = "POST /charges/*"
+outputs.charges.calls = "POST /charges"
 outputs.orders = { sqlite = "app.db", sql = "select id from orders" }
 
 [[fault]]
 process-crash = { node = "api1" }
-at = { step = "POST /charges", nth = 2 }
+at = { step = "POST /charges to bank1", nth = 2 }
 for = "1s"
 "#;
 

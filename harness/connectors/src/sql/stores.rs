@@ -31,11 +31,10 @@ pub fn stores(
         let is_plain = name.bytes().all(|byte| byte.is_ascii_lowercase() || byte == b'_')
             && !RESERVED.contains(&name.as_str());
         let query = format!("select * from {}", if is_plain { &name } else { from.trim() });
-        stores.push(if size > ROWS_MAX {
-            Store::of_size(&name, source_of(query), size)
-        } else {
-            let rows = database.rows(&format!("select * from {from}"))?;
-            Store::of_rows(&name, source_of(query), &rows)
+        let rows = (size <= ROWS_MAX).then(|| database.rows(&format!("select * from {from}")));
+        stores.push(match rows {
+            Some(Ok(rows)) => Store::of_rows(&name, source_of(query), &rows),
+            _ => Store::of_size(&name, source_of(query), size),
         });
     }
     Ok(stores)

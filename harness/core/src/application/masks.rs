@@ -38,8 +38,8 @@ const NIL_UUID: &str = "00000000-0000-0000-0000-000000000000";
 /// The starts of dates and times. The dates 0001-01-01 and 1970-01-01 stand for no date.
 const TIMES: &[&str] = &["2ddd-dd-dd", "2ddd/dd/dd", "dd:dd", "d:dd:dd"];
 
-/// The digits of a Unix time in s, ms, µs and ns.
-const UNIX_TIME_LENGTHS: [usize; 4] = [10, 13, 16, 19];
+/// The digits of a Unix time in s, ms, µs and ns, and of 20270101100000 in s, ms and µs.
+const TIME_LENGTHS: [usize; 7] = [10, 13, 16, 19, 14, 17, 20];
 
 /// The shortest words that are taken for random ids: of hexadecimal digits, and of any letters.
 const HEX_LENGTH_MIN: usize = 12;
@@ -128,7 +128,7 @@ fn generated_part(text: &str) -> Option<Part> {
     }
     let digits = length_of(text, |c| c.is_ascii_digit());
     let word = length_of(text, |c| c.is_ascii_alphanumeric());
-    if UNIX_TIME_LENGTHS.contains(&digits) && digits == word && ("17".."21").contains(&&text[..2]) {
+    if TIME_LENGTHS.contains(&digits) && digits == word && ("17".."21").contains(&&text[..2]) {
         let end =
             digits + 1 + length_of(text.get(digits + 1..).unwrap_or(""), |c| c.is_ascii_digit());
         return Some(match &text[digits..] {

@@ -20,7 +20,7 @@ mod stores;
 
 pub use rows::{Generated, Row, View, counted};
 pub use run::{ApplicationPlan, Change, Goal, Observation, OutputLog, PlannedSend, Reading, Sent};
-pub use stores::Store;
+pub use stores::{Inventory, Store};
 
 use crate::claims::Claims;
 use aftermath_units::Nanos;

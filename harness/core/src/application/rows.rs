@@ -11,8 +11,9 @@ use std::collections::{BTreeMap, BTreeSet};
 const FLOAT_DIGITS: usize = 12;
 const FLOAT_DECIMALS: usize = 9;
 
-/// A number with fewer characters has no rounding error of a float.
+/// A number with fewer characters or fewer decimals is taken to have no rounding error.
 const NOISY_FLOAT_LENGTH: usize = 16;
+const NOISY_FLOAT_DECIMALS: usize = 5;
 
 /// The text of each column. A column that is NULL is absent, and a nested field of JSON has a name
 /// with dots, such as `order.id`.
@@ -153,7 +154,7 @@ fn rounded(text: &str) -> Option<String> {
     if fraction == "0" {
         return whole.parse::<i64>().is_ok().then(|| whole.to_string());
     }
-    if text.len() < NOISY_FLOAT_LENGTH || fraction.len() < FLOAT_DECIMALS {
+    if text.len() < NOISY_FLOAT_LENGTH || fraction.len() < NOISY_FLOAT_DECIMALS {
         return None;
     }
     let value: f64 = text.parse().ok()?;

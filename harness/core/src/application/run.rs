@@ -14,6 +14,8 @@ pub struct ApplicationPlan {
     pub sends: Vec<PlannedSend>,
     /// The message that is sent when all faults have healed, to show that the application works again.
     pub probe: Option<PlannedSend>,
+    /// The messages that a reference run sends after the probe, as another run has sent them again.
+    pub late: Vec<PlannedSend>,
     /// Whether this is a reference run. Its load lasts until the outputs are quiet, and whatever fails
     /// in it is a mistake in the scenario.
     pub is_reference: bool,
@@ -84,6 +86,8 @@ pub struct Observation {
     pub stores_before: Vec<Store>,
     /// The stores at the end of a reference run. A discovery leaves out those that keep changing.
     pub stores: Vec<Store>,
+    /// The places that are missing among those, each with its error.
+    pub unlisted: Vec<String>,
     /// For how long nothing had changed when the run ended; `None` if it ended at its limit, while
     /// outputs or holdings were still changing.
     pub quiet_for_ns: Option<Nanos>,
@@ -102,6 +106,8 @@ pub struct Sent {
     pub is_rejected: bool,
     /// The attempts that it had refused before that one.
     pub earlier_rejections: u32,
+    /// Whether it was sent again after the probe, because it had been refused.
+    pub is_late: bool,
     /// Whether it was still told to try again after the application had had ample time to recover.
     pub stays_refused: bool,
     /// How often the fault `redelivery` sent it again.

@@ -20,10 +20,20 @@ pub struct Store {
     pub size: u64,
     /// A hash of the values of each column. There are none if its rows never change, or are too many.
     pub digests: BTreeMap<String, u64>,
-    /// Whether it only carries work: an input writes it, or the application consumes it.
+    /// Whether it only carries work: the application consumes it, or it is the channel of an input.
     pub is_transit: bool,
+    /// Whether an input writes it directly, so that it changes even if the application does nothing.
+    pub is_input: bool,
     /// The indices of the outputs that name it.
     pub readers: Vec<usize>,
+}
+
+/// The stores of an application at one time.
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+pub struct Inventory {
+    pub stores: Vec<Store>,
+    /// The places whose stores could not be listed, each with its error.
+    pub failures: Vec<String>,
 }
 
 impl Store {
@@ -37,6 +47,7 @@ impl Store {
             size,
             digests: BTreeMap::new(),
             is_transit: false,
+            is_input: false,
             readers: Vec::new(),
         }
     }

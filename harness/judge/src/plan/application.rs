@@ -44,6 +44,8 @@ pub enum Variation {
     Discovery,
     /// Each message is sent so many times, which shows what a missing or resent input leads to.
     Copies(Vec<u32>),
+    /// The same, with these messages after all others.
+    Late(Vec<u32>, Vec<usize>),
     /// The run lasts this long, ns, which shows what the passing of time alone changes.
     Longer(Nanos),
 }
@@ -108,14 +110,20 @@ pub fn reference(
                 send.due_ns = 0;
             }
         }
-        Variation::Copies(copies) => {
-            for send in own.sends.iter_mut().chain(&mut own.probe) {
-                send.copies = copies[send.message];
-            }
+        Variation::Copies(copies) => set_copies(own, copies),
+        Variation::Late(copies, late) => {
+            set_copies(own, copies);
+            own.late = own.sends.extract_if(.., |send| late.contains(&send.message)).collect();
         }
         Variation::Longer(length_ns) => own.min_length_ns = *length_ns,
     }
     plan
+}
+
+fn set_copies(plan: &mut ApplicationPlan, copies: &[u32]) {
+    for send in plan.sends.iter_mut().chain(&mut plan.probe) {
+        send.copies = copies[send.message];
+    }
 }
 
 /// Starts later, and makes each gap up to three times as long. No gap gets shorter, because an input

@@ -21,7 +21,7 @@ def place(order):
     if not db.execute("insert or ignore into marks values (?, ?)", [order, time.time()]).rowcount:
         return 409
     with socket.create_connection(("bank", 80)) as bank:
-        bank.sendall(f"POST /charges/{order} HTTP/1.0\r\nIdempotency-Key: {order}\r\n\r\n".encode())
+        bank.sendall(f"POST /charges?o={order} HTTP/1.0\r\nIdempotency-Key: {order}\r\n\r\n".encode())
         bank.recv(999)
     db.execute("insert or ignore into orders values (?)", [order])
     return 201

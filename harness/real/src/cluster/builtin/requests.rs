@@ -22,7 +22,7 @@ pub enum Request {
     Read { output: usize },
     /// The answer is the `Holdings` of all servers.
     Holdings,
-    /// The answer is the list of each `Store`.
+    /// The answer is the `Inventory`.
     Stores,
     /// The answer is `()`.
     SkipSequences,

@@ -163,6 +163,7 @@ impl Check<'_> {
         };
         let hidden = expectation.plain.application.stores.iter().filter(|store| {
             stores::has_data(store)
+                && !store.is_input
                 && !is_overwritten(store)
                 && stores::depends_on_inputs(
                     store,
@@ -171,10 +172,17 @@ impl Check<'_> {
                 )
         });
         let hidden: Vec<String> = hidden.map(stores::describe).collect();
-        if hidden.is_empty() {
-            return Control::Harmless;
-        }
         let id = &application.messages[*first].id;
+        if hidden.is_empty() {
+            let mut unlisted = [&expectation.plain, &without]
+                .into_iter()
+                .flat_map(|run| &run.application.unlisted);
+            return unlisted.next().map_or(Control::Harmless, |place| {
+                Control::Blind(format!(
+                    "no output would show the loss of {id}, and whether it changes {place} is not known"
+                ))
+            });
+        }
         let inputs = match messages.len() as u64 - 1 {
             0 => format!("{id}, although it changes"),
             more => format!("{id} and {}, although they change", plural(more, "further input")),

@@ -6,7 +6,8 @@ use super::explanation::{Trial, Trials};
 use super::mentions::Mentions;
 use super::references::final_rows;
 use super::wording;
-use aftermath_core::application::masks::ANY;
+use aftermath_core::application::cells::BESIDE;
+use aftermath_core::application::lists::is_within;
 use aftermath_core::application::{Output, Sent};
 use aftermath_record::words::list;
 use std::collections::{BTreeMap, BTreeSet};
@@ -160,14 +161,17 @@ fn refusal_without_effect(
 fn remedy(output: &Output, compared: &Compared) -> Option<String> {
     let found = &compared.differences;
     let name = &output.name;
-    let unset = found.wrong.iter().find_map(|wrong| {
-        let mut columns = differing_columns(&wrong.observed, &wrong.expected).into_iter();
-        columns.find(|column| wrong.expected.get(*column).is_some_and(|text| text == ANY))
-    });
-    let (column, condition) = match (unset, found.links.first()) {
-        (Some(column), _) => (column, "may stay empty"),
-        (None, Some(link)) => (&link.slot.column, "need not match other rows"),
-        (None, None) => {
+    let view = &compared.view;
+    let unset = found.wrong.iter().find_map(|wrong| wrong.unset_column(view));
+    let mut differing =
+        found.wrong.iter().flat_map(|it| differing_columns(&it.observed, &it.expected));
+    let changed =
+        differing.find(|column| view.masks.contains_key(*column) || is_within(column, BESIDE));
+    let (column, condition) = match (unset, changed, found.links.first()) {
+        (Some(column), ..) => (column, "may stay empty"),
+        (_, Some(column), _) => (column, "may change"),
+        (.., Some(link)) => (&link.slot.column, "need not match other rows"),
+        _ => {
             return (found.unexpected.len() > found.lost.len()).then(|| {
                 format!(
                     "if the unexpected rows of {name} are harmless, let it read only the others"

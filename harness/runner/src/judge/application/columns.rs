@@ -181,6 +181,15 @@ fn least_mask(tables: &[Vec<Row>], kept: &Columns, column: &str) -> Option<Mask>
     if fits(&Mask::Ids) {
         return Some(Mask::Ids);
     }
+    // A sequence never gives 0, which therefore stands for no value. A duration may well be 0.
+    let is_sequence = tables.iter().all(|table| {
+        let cells: Vec<&String> = table.iter().filter_map(|row| row.get(column)).collect();
+        cells.iter().all(|cell| cell.parse::<u64>().is_ok() && !cell.starts_with('0'))
+            && counted(&cells).len() == cells.len()
+    });
+    if is_sequence {
+        return Some(Mask::Whole).filter(fits);
+    }
     let mut places = BTreeSet::new();
     if !fits(&Mask::Numbers { kept: places.clone() }) {
         return Some(Mask::Whole).filter(fits);

@@ -36,6 +36,8 @@ pub struct Comparison<'a> {
     pub references: References<'a>,
     /// Whether rows may still have been on their way when the run ended.
     pub is_pending: bool,
+    /// The messages that the reference runs send last.
+    pub late: &'a [usize],
 }
 
 /// The differences of one output that nothing explains.
@@ -68,6 +70,25 @@ impl Comparison<'_> {
     /// # Errors
     /// Returns why a reference run that it needs has no result.
     pub fn explain(&self, group: &[usize]) -> Result<Explained, String> {
+        let is_right = |explained: &Explained| {
+            group.iter().zip(&explained.outputs).all(|(number, compared)| {
+                compared.doubt.is_none()
+                    && compared.differences.violations(&self.outputs()[*number]) == 0
+            })
+        };
+        let in_order = self.explain_in_one_order(group)?;
+        // A refused input may have taken effect only when it was sent again, after all others.
+        let sent = self.run.application.sent.iter().enumerate();
+        let late = sent.filter(|(_, sent)| sent.is_late && sent.acknowledged_ns.is_some());
+        let late: Vec<usize> = late.map(|(message, _)| message).collect();
+        if late.is_empty() || is_right(&in_order) {
+            return Ok(in_order);
+        }
+        let as_sent = Comparison { late: &late, ..*self }.explain_in_one_order(group);
+        Ok(as_sent.ok().filter(is_right).unwrap_or(in_order))
+    }
+
+    fn explain_in_one_order(&self, group: &[usize]) -> Result<Explained, String> {
         let (shape, trials) = self.refine(group)?;
         let excuses = Excuses { comparison: self, shape: &shape, group };
         let chosen = self.choose(&trials, &excuses)?;
@@ -144,6 +165,9 @@ impl Comparison<'_> {
 
     /// The reference run that sends each message so often.
     pub fn with_copies(&self, copies: &[u32]) -> Result<Arc<Recorded>, String> {
+        if !self.late.is_empty() {
+            return (self.references)(&Variation::Late(copies.to_vec(), self.late.to_vec()));
+        }
         if copies.iter().all(|count| *count == 1) {
             return Ok(Arc::clone(&self.expectation.plain));
         }
@@ -189,7 +213,9 @@ impl Comparison<'_> {
         let each = search.group.iter().zip(&trial.differences).zip(without_resends);
         let compared = each.map(|((output, lenient), strict)| {
             let from_resends = strict.count().saturating_sub(lenient.count()) as u64;
-            let is_strict = self.is_end_to_end(*output) && from_resends > 0;
+            let violates = |found: &Differences| found.violations(&self.outputs()[*output]) > 0;
+            let is_strict =
+                self.is_end_to_end(*output) && (violates(&strict) || !violates(lenient));
             let differences = if is_strict { strict } else { lenient.clone() };
             Compared { view: view_of(search, *output), differences, from_resends, doubt: None }
         });

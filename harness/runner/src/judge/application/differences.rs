@@ -13,6 +13,7 @@
 
 use super::links::BrokenLink;
 use aftermath_core::application::cells::is_beside;
+use aftermath_core::application::masks::ANY;
 use aftermath_core::application::{Compare, Output, Row, View};
 use aftermath_record::record::Counts;
 use std::collections::{BTreeMap, BTreeSet};
@@ -34,6 +35,19 @@ pub struct WrongRow {
     pub key: Row,
     pub observed: Row,
     pub expected: Row,
+}
+
+impl WrongRow {
+    /// The first column that lacks the generated value that it should have.
+    pub fn unset_column(&self, view: &View) -> Option<&String> {
+        let is_set =
+            |row: &Row, column: &String| row.get(column).is_some_and(|it| it.contains(ANY));
+        self.expected.keys().find(|column| {
+            view.masks.contains_key(*column)
+                && is_set(&self.expected, column)
+                && !is_set(&self.observed, column)
+        })
+    }
 }
 
 /// The keys that differ. A key is listed once for each row that it lacks or has too many.

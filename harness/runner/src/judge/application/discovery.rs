@@ -8,9 +8,8 @@
 //! | a duplicated row, or one with other values | inconclusive, until the scenario has that output |
 
 use super::comparison::Compared;
-use super::differences::differing_columns;
+use super::differences::WrongRow;
 use super::{stores, wording};
-use aftermath_core::application::masks::ANY;
 use aftermath_core::application::{Channel, Output, Source};
 use aftermath_core::claims::Claims;
 use aftermath_core::cluster::HOSTS_MAX;
@@ -33,6 +32,9 @@ pub fn outputs(discovery: &Recorded) -> Result<Vec<Output>, String> {
         let name = free_name(&store.name, &outputs);
         let output = Output::new(&name, &store.nodes, store.source.clone());
         outputs.push(Output { claims: Claims::AtLeastOnce, is_discovered: true, ..output });
+    }
+    if let Some(place) = discovery.application.unlisted.first() {
+        return Err(format!("cannot discover the outputs of {place}\n  Write them in [outputs]."));
     }
     if outputs.is_empty() {
         return Err(format!(
@@ -92,11 +94,8 @@ pub fn excuse(output: &Output, compared: &mut Compared) {
     let found = &mut compared.differences;
     let changed = std::mem::take(&mut found.unexpected);
     found.lost.truncate(found.lost.len().saturating_sub(changed.len()));
-    let (unset, other): (Vec<_>, Vec<_>) =
-        std::mem::take(&mut found.wrong).into_iter().partition(|wrong| {
-            let mut columns = differing_columns(&wrong.observed, &wrong.expected).into_iter();
-            columns.any(|column| wrong.expected.get(column).is_some_and(|text| text == ANY))
-        });
+    let is_unset = |wrong: &WrongRow| wrong.unset_column(&compared.view).is_some();
+    let (unset, other): (Vec<_>, Vec<_>) = found.wrong.drain(..).partition(is_unset);
     found.wrong = unset;
     let name = &output.name;
     if let Some(row) = changed.first().or(other.first().map(|wrong| &wrong.observed)) {

@@ -5,6 +5,7 @@
 //! |---|---|
 //! | the order of the inputs, which a crash may change | gets them in reverse |
 //! | several inputs that are handled together | gets them all at once |
+//! | the id of a process within a generated text | has the same number in every row |
 //! | time alone | lasts as long as this run |
 
 use super::comparison::{Compared, Comparison, may_be_by_order};
@@ -51,6 +52,7 @@ impl Excuses<'_> {
             if self.excuse_order(number, &mut compared.differences)? {
                 compared.doubt = Some(BY_ORDER.to_string());
             }
+            self.excuse_constants(number, compared);
             self.excuse_links(number, compared);
             self.excuse_batches(number, compared, right);
             self.excuse_time(number, compared)?;
@@ -116,6 +118,38 @@ impl Excuses<'_> {
             found.lost.truncate(found.lost.len().saturating_sub(replaced));
         }
         Ok(found.count() < before)
+    }
+
+    /// A number that is the same in all rows, beside a generated value, may be the id of a process or
+    /// the count of an attempt.
+    fn excuse_constants(&self, number: usize, compared: &mut Compared) {
+        let view = self.view(number);
+        if compared.differences.wrong.is_empty() {
+            return;
+        }
+        let plain = view.reduce(final_rows(&self.comparison.expectation.plain, number));
+        let without_digits = |text: &String| text.replace(|c: char| c.is_ascii_digit(), "");
+        let mut excused = None;
+        compared.differences.wrong.retain(|wrong| {
+            let columns = differing_columns(&wrong.observed, &wrong.expected);
+            let is_excused = columns.iter().all(|column| {
+                let expected = wrong.expected.get(*column);
+                view.masks.contains_key(*column)
+                    && plain.iter().all(|row| row.get(*column) == expected)
+                    && wrong.observed.get(*column).map(without_digits)
+                        == expected.map(without_digits)
+            });
+            if let Some(column) = columns.first().filter(|_| is_excused) {
+                excused = Some((wording::wrong_row(wrong), wording::column(column).to_string()));
+            }
+            !is_excused
+        });
+        if let Some((row, column)) = excused {
+            compared.doubt = Some(format!(
+                "has a row whose {row}, and that number may be the id of a process; if so, write \
+                 ignore = [\"{column}\"], and otherwise let it differ between the inputs"
+            ));
+        }
     }
 
     /// A row may point at the one before it, or share the id of its batch with others.

@@ -5,7 +5,7 @@ use super::references::{References, final_rows};
 use super::shape::Shape;
 use super::{stated, wording};
 use crate::plan::application::Variation;
-use aftermath_core::application::cells::{is_beside, is_count};
+use aftermath_core::application::cells::{BESIDE, is_beside, is_count};
 use aftermath_core::application::{Application, Goal, Output, OutputLog, Row, View, counted};
 use aftermath_core::servers::Holdings;
 use aftermath_core::workload::{Recorded, WorkloadPlan};
@@ -77,7 +77,7 @@ fn view_of(
 ) -> Result<View, String> {
     let written = View::of(output);
     let log = &plain.application.outputs[number];
-    if let Some(omission) = log.omission.clone().or_else(|| uncounted_rows(&log.rows)) {
+    if let Some(omission) = omission(output, log) {
         return Err(format!("{omission}; {}", wording::READ_ALL_PAGES));
     }
     if output.must_be_empty() {
@@ -98,8 +98,7 @@ fn view_of(
     if let Some(why) = other_rejections(plain, shifted) {
         return Err(why);
     }
-    let in_shifted = stated::differences(output, final_rows(shifted, number));
-    if in_shifted.is_some_and(|found| found.violations(output) > 0) {
+    if stated::without_faults(output, final_rows(shifted, number)).is_some() {
         return Err("lacks its stated `rows` in a run without faults that has other delays and \
                     other ids; state only columns that follow from the inputs"
             .to_string());
@@ -120,6 +119,13 @@ fn is_unchanged(view: &View, log: &OutputLog) -> bool {
     let polled: Vec<Row> = log.rows.iter().filter(|row| !is_beside(row)).cloned().collect();
     initial
         .is_some_and(|initial| counted(view.reduce(&initial.rows)) == counted(view.reduce(&polled)))
+}
+
+/// Why a reference run has not read all rows of an output. Both signs of that are fields beside a
+/// list, which the scenario may ignore.
+pub fn omission(output: &Output, log: &OutputLog) -> Option<String> {
+    let omission = log.omission.clone().or_else(|| uncounted_rows(&log.rows));
+    omission.filter(|_| View::of(output).shows(BESIDE))
 }
 
 /// Says so if a response counts more rows than it has.

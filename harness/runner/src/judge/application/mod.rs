@@ -90,8 +90,14 @@ pub fn record(judged: &ApplicationRun, id: RunId) -> Record {
             let mut evidence = evidence::collect(spec, recorded, expectation);
             let is_pending = evidence::is_pending(recorded, expectation);
             let references = judged.references;
-            let comparison =
-                Comparison { application, run: recorded, expectation, references, is_pending };
+            let comparison = Comparison {
+                application,
+                run: recorded,
+                expectation,
+                references,
+                is_pending,
+                late: &[],
+            };
             let (outputs, mut doubts) = judge_outputs(&comparison, &faults, &mut section);
             doubts.retain(|doubt| evidence.reference_problem.as_ref() != Some(doubt));
             evidence.undecided.extend(doubts);

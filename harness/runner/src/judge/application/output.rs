@@ -3,11 +3,13 @@
 use super::comparison::{Compared, Comparison};
 use super::differences::Differences;
 use super::discovery::definition;
+use super::expectation::omission;
 use super::references::final_rows;
 use super::timing::{Times, Timing, as_lower_bound};
 use super::{stated, wording};
 use crate::judge::history::longest;
-use aftermath_core::application::{self, Row};
+use aftermath_core::application::cells::BESIDE;
+use aftermath_core::application::{self, Row, View};
 use aftermath_record::application::Output;
 use aftermath_record::history::{Anomaly, kind};
 use aftermath_record::record::{Counts, Fault, Guarantee, Time, ValueClass};
@@ -59,9 +61,16 @@ pub fn wrong_without_faults(
     faults: &[Fault],
 ) -> Option<Judged> {
     let output = &comparison.outputs()[number];
-    let found = stated::differences(output, final_rows(&comparison.expectation.plain, number))?;
-    let anomalies = anomalies(&output.name, &found, &output.claims.guarantee());
-    (found.violations(output) > 0).then(|| Judged { anomalies, ..Judged::empty(output, faults) })
+    let plain = &comparison.expectation.plain.application;
+    if plain.quiet_for_ns.is_none() || omission(output, &plain.outputs[number]).is_some() {
+        return None;
+    }
+    let found = stated::without_faults(output, &plain.outputs[number].rows)?;
+    let claimed = Guarantee { gap: false, ..output.claims.guarantee() };
+    Some(Judged {
+        anomalies: anomalies(&output.name, &found, &claimed),
+        ..Judged::empty(output, faults)
+    })
 }
 
 /// `compared` is the result of the output with this index, or why it has none.
@@ -130,7 +139,8 @@ pub fn obstacle(comparison: &Comparison, number: usize) -> Option<String> {
     if let Err(why) = &comparison.expectation.shape.views[number] {
         return Some(why.clone());
     }
-    if let Some(omission) = &log.omission {
+    let heeds_paging = View::of(&comparison.outputs()[number]).shows(BESIDE);
+    if let Some(omission) = log.omission.as_ref().filter(|_| heeds_paging) {
         return Some(format!("the output `{name}` {omission}; {}", wording::READ_ALL_PAGES));
     }
     log.error.as_ref().map(|why| format!("the output `{name}` could not be read at the end: {why}"))

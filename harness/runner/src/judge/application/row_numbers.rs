@@ -33,11 +33,21 @@ impl Numbering<'_> {
             let is_unique =
                 counted(distinct.iter().map(|row| row.get(column))).len() == distinct.len();
             let counts = counts_up(self.plain, column) && counts_up(self.reversed, column);
-            if (has_same_values && is_unique && counts) || points(column) {
+            if has_same_values && is_unique && counts {
                 numbers.insert(column.clone());
             }
         }
-        let rest: Columns = shown.difference(&numbers).cloned().collect();
+        let mut rest: Columns = shown.difference(&numbers).cloned().collect();
+        let pointers: Vec<String> = rest.iter().filter(|column| points(column)).cloned().collect();
+        rest.retain(|column| !pointers.contains(column));
+        // A column that stays with its row in any order comes from the inputs, whatever its name.
+        for column in pointers {
+            rest.insert(column.clone());
+            if !agree(&tables, &rest) {
+                rest.remove(&column);
+                numbers.insert(column);
+            }
+        }
         let explains_difference = !agree(&tables, &shown) && agree(&tables, &rest);
         if explains_difference && !rest.is_empty() { numbers } else { Columns::new() }
     }

@@ -55,8 +55,7 @@ impl Shape {
 
     fn with_links(mut self, outputs: &[Output]) -> Shape {
         let states = &self.runs.each_ref().map(|run| self.state_of(run));
-        let evidence =
-            Evidence { outputs, views: &self.views, states, row_numbers: &self.row_numbers };
+        let evidence = Evidence { outputs, states, row_numbers: &self.row_numbers };
         self.links = evidence.links();
         self
     }
@@ -74,11 +73,16 @@ impl Shape {
             let known = found.clone();
             for (number, view) in self.views.iter().enumerate() {
                 let (Ok(view), false) = (view, outputs[number].is_ordered) else { continue };
+                let values = |number: usize, column: &str| -> BTreeSet<&String> {
+                    let rows = final_rows(&self.runs[0], number);
+                    rows.iter().filter_map(|row| row.get(column)).collect()
+                };
                 let points = |column: &str| {
                     known.iter().any(|(other, id)| {
                         *other != number
                             && links::is_id(id)
                             && links::names_output(column, &outputs[*other])
+                            && values(number, column).is_subset(&values(*other, id))
                     })
                 };
                 let numbering = Numbering {

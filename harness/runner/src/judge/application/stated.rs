@@ -26,8 +26,13 @@ pub fn differences(output: &Output, rows: &[Row]) -> Option<Differences> {
     let mut observed = written.reduce(rows);
     observed.retain(|row| !is_beside(row) || row.keys().any(|column| named.contains(column)));
     let observed: Vec<Row> = observed.into_iter().map(comparable).collect();
-    let stated: Vec<Row> = stated.iter().cloned().map(comparable).collect();
+    let stated: Vec<Row> = stated.iter().map(|row| comparable(written.project(row))).collect();
     Some(Differences::of(&view, &keyed(&view, &observed), &[&keyed(&view, &stated)]))
+}
+
+/// The differences of a run without faults, if they are not allowed. Only a fault may lose a row.
+pub fn without_faults(output: &Output, rows: &[Row]) -> Option<Differences> {
+    differences(output, rows).filter(|found| !found.lost.is_empty() || found.violations(output) > 0)
 }
 
 /// One spelling for what servers print in several ways: `12.50` and `12.5`, or `t`, `1` and `true`.

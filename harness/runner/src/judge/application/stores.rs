@@ -55,9 +55,9 @@ fn is_bookkeeping(name: &str) -> bool {
 pub fn has_data(store: &Store) -> bool {
     let in_bookkeeping_file =
         matches!(&store.source, Source::Sqlite { file, .. } if file.contains("recovery"));
-    // Whatever a third party is told counts.
-    let is_call = matches!(store.source, Source::Calls(_));
-    !store.is_transit && (is_call || !(is_bookkeeping(&store.name) || in_bookkeeping_file))
+    // Whatever an output reads or a third party is told counts, under any name.
+    let counts = !store.readers.is_empty() || matches!(store.source, Source::Calls(_));
+    !store.is_transit && (counts || !(is_bookkeeping(&store.name) || in_bookkeeping_file))
 }
 
 /// The tables, streams and calls that a run has changed since the start of its load.

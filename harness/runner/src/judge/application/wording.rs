@@ -9,8 +9,8 @@ use aftermath_core::application::masks::ANY;
 use aftermath_record::words::{distinct, list};
 
 /// The advice for an output that shows only some of its pages.
-pub const READ_ALL_PAGES: &str =
-    "ask for all rows in its URL, as with `?limit=1000`, or read them with `sql` or a `command`";
+pub const READ_ALL_PAGES: &str = "ask for all rows in its URL, as with `?limit=1000`, or write \
+    ignore = [\"$\"] if it has them all";
 
 /// "n = 7", or "customer = ann, total = 12".
 pub fn row(row: &Row) -> String {

@@ -1,7 +1,8 @@
 //! Sends the inputs of an application, one after the other.
 //!
 //! A message whose outcome is unknown is sent again, as a real client would, and later messages wait
-//! for it. So the application gets its inputs in the same order in every run.
+//! for it. So the application gets its inputs in the same order in every run, except for those
+//! that it [refuses](super::refusals).
 
 use super::ask::{SENDER, ask};
 use super::progress::Progress;
@@ -22,6 +23,9 @@ use std::time::{Duration, Instant};
 /// attempt, which is the most that it adds to a downtime.
 const RETRY: Duration = Duration::from_millis(50);
 const RETRY_DIVISOR: u32 = 20;
+
+/// The pause before each message that a reference run sends after the probe.
+const LATE_PAUSE: Duration = Duration::from_secs(1);
 
 /// A reference run tries a message for this long while its connection is refused.
 const REFERENCE_PATIENCE: Duration = Duration::from_secs(10);
@@ -67,7 +71,13 @@ impl Sender {
         let run = self.progress.run;
         let Some(probe) = &self.progress.plan.probe else { return Ok(()) };
         run.recorded.lock().application.probe_ns = Some(run.now_ns());
-        self.send(probe, Duration::from_nanos(run.plan.drain_ns))
+        let patience = Duration::from_nanos(run.plan.drain_ns);
+        self.send(probe, patience)?;
+        for send in &self.progress.plan.late {
+            sleep(LATE_PAUSE);
+            self.send(send, patience)?;
+        }
+        Ok(())
     }
 
     fn input_of(&self, message: usize) -> &'static Input {

@@ -69,6 +69,7 @@ fn refused(progress: &Progress) -> Vec<usize> {
 }
 
 fn note(sent: &mut Sent, delivery: Delivery, now_ns: u64, was_ample: bool) {
+    sent.is_late = true;
     sent.earlier_rejections += u32::from(sent.is_rejected);
     sent.is_rejected = matches!(delivery, Delivery::Rejected(_) | Delivery::Conflict(_));
     sent.unknown += u32::from(matches!(delivery, Delivery::Unknown(_)));

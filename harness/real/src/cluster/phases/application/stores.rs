@@ -4,7 +4,7 @@ use super::ask::{SENDER, ask_patiently};
 use super::progress::Progress;
 use crate::cluster::builtin::requests::Request;
 use crate::error::{Error, Result};
-use aftermath_core::application::Store;
+use aftermath_core::application::Inventory;
 use std::thread::sleep;
 use std::time::Duration;
 
@@ -13,7 +13,7 @@ const SECOND_LOOK: Duration = Duration::from_secs(70);
 
 pub fn list_before_load(progress: &Progress) -> Result<()> {
     if progress.plan.skips_sequences || progress.plan.is_discovery {
-        let stores = list(progress)?;
+        let stores = list(progress)?.stores;
         progress.run.recorded.lock().application.stores_before = stores;
     }
     Ok(())
@@ -23,18 +23,20 @@ pub fn list_at_end(progress: &Progress) -> Result<()> {
     if !progress.plan.is_reference {
         return Ok(());
     }
-    let mut stores = list(progress)?;
+    let Inventory { mut stores, failures } = list(progress)?;
     // A table of heartbeats would keep a run from ever getting quiet.
     if progress.plan.is_discovery {
         sleep(SECOND_LOOK.min(Duration::from_nanos(progress.plan.quiet_ns)));
-        let later = list(progress)?;
+        let later = list(progress)?.stores;
         stores.retain(|store| later.contains(store));
     }
-    progress.run.recorded.lock().application.stores = stores;
+    let observation = &mut progress.run.recorded.lock().application;
+    observation.stores = stores;
+    observation.unlisted = failures;
     Ok(())
 }
 
-fn list(progress: &Progress) -> Result<Vec<Store>> {
+fn list(progress: &Progress) -> Result<Inventory> {
     ask_patiently(progress.run, SENDER, Request::Stores)?
         .map_err(|why| Error::Harness(format!("cannot list the tables and streams: {why}")))
 }

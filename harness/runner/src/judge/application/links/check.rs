@@ -11,7 +11,8 @@
 use super::{Link, Occurrence, Profile, is_id, names_output};
 use crate::judge::application::state::{Slot, State};
 use crate::judge::application::wording;
-use aftermath_core::application::Output;
+use aftermath_core::application::cells::CALL_NUMBER;
+use aftermath_core::application::{Output, Row};
 use aftermath_record::record::Guarantee;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -73,17 +74,17 @@ impl Check<'_> {
     /// The slot whose rows a slot points at, as far as their names tell.
     fn target_of(&self, slot: &Slot) -> Option<&Slot> {
         let mut others = self.link.owners.iter().filter(|owner| owner.output != slot.output);
+        let is_own_id = is_id(&slot.column) || is_call_number(slot);
         others.find(|owner| {
-            names_output(&slot.column, &self.outputs[owner.output])
-                || (is_id(&owner.column) && !is_id(&slot.column))
+            !is_own_id
+                && (is_id(&owner.column) || names_output(&slot.column, &self.outputs[owner.output]))
         })
     }
 
     /// The occurrence to blame: one that points at another, if there is one.
     fn subject<'p>(&self, profile: &Profile<'p>) -> Occurrence<'p> {
-        let rank = |(slot, _): &&Occurrence| {
-            (self.target_of(slot).is_some(), !slot.column.starts_with('#'))
-        };
+        let rank =
+            |(slot, _): &&Occurrence| (self.target_of(slot).is_some(), !is_call_number(slot));
         *profile.keys().max_by_key(rank).expect("a value is in some row")
     }
 
@@ -110,17 +111,29 @@ impl Check<'_> {
         self.broken(subject, &relation)
     }
 
-    fn broken(&self, (slot, row): Occurrence, relation: &str) -> BrokenLink {
-        let text =
-            format!("{} for {} {relation}", wording::column(&slot.column), wording::row(row));
-        BrokenLink { slot: slot.clone(), text }
+    fn broken(&self, subject: Occurrence, relation: &str) -> BrokenLink {
+        let column = wording::column(&subject.0.column);
+        let text = format!("{column} for {} {relation}", rest_of(&subject));
+        BrokenLink { slot: subject.0.clone(), text }
     }
 
     /// "id in orders for ref = orders-2".
-    fn cell(&self, (slot, row): &Occurrence) -> String {
-        let output = &self.outputs[slot.output].name;
-        format!("{} in {output} for {}", wording::column(&slot.column), wording::row(row))
+    fn cell(&self, occurrence: &Occurrence) -> String {
+        let Slot { output, column, .. } = occurrence.0;
+        let name = &self.outputs[*output].name;
+        format!("{} in {name} for {}", wording::column(column), rest_of(occurrence))
     }
+}
+
+fn is_call_number(slot: &Slot) -> bool {
+    slot.column.ends_with(CALL_NUMBER)
+}
+
+/// Names a row without the cell that a sentence is about.
+fn rest_of((slot, row): &Occurrence) -> String {
+    let mut rest = Row::clone(row);
+    rest.retain(|column, _| *column != slot.column || row.len() == 1);
+    wording::row(&rest)
 }
 
 /// The required profiles that get no partner of their own, if as many as possible do.

@@ -22,8 +22,7 @@ pub use check::BrokenLink;
 
 use super::state::{Slot, State};
 use aftermath_core::application::lists::INHERITED;
-use aftermath_core::application::masks::Mask;
-use aftermath_core::application::{Output, Row, View, counted};
+use aftermath_core::application::{Output, Row, counted};
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
@@ -80,7 +79,6 @@ impl Link {
 /// What the links are found in.
 pub struct Evidence<'a> {
     pub outputs: &'a [Output],
-    pub views: &'a [Result<View, String>],
     /// The states of the two main reference runs.
     pub states: &'a [State; 2],
     /// The columns that number their rows, with their outputs. All of them count from 1, so their
@@ -125,9 +123,8 @@ impl Evidence<'_> {
     /// Whether two rows must not share a value even if nothing points at it. A number may be unique
     /// by chance, as a duration is.
     fn stays_unique(&self, slot: &Slot) -> bool {
-        let view = self.views[slot.output].as_ref().ok();
-        let mask = view.and_then(|view| view.masks.get(&slot.column));
-        matches!(mask, Some(Mask::Ids | Mask::Whole)) && !is_of_attempt(&slot.column)
+        let is_number = |(value, _): &(String, Rc<Row>)| value.parse::<i64>().is_ok();
+        !self.states[0].values_in(slot).iter().all(is_number) && !is_of_attempt(&slot.column)
     }
 
     fn may_point_at(&self, slot: &Slot, owner: &Slot) -> bool {
