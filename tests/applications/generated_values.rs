@@ -32,7 +32,7 @@ fn orders(world: &World) -> Vec<Row> {
 }
 
 fn time(input: &Applied) -> String {
-    format!("{}.5", 1_798_758_000 + input.at_ms)
+    format!("{}.5", 1_798_758_000 + input.at_ms / 1_000)
 }
 
 /// Changes one cell of the third row of an output.
@@ -132,7 +132,7 @@ fn times_and_the_ids_of_attempts_and_processes_are_no_links() {
     let process: Rows = |world| with(world, "by", |_, _| uuid(world.seed + 1, 0));
     let other_id = &*uuid(9, 9);
     for (rows, column, text) in
-        [(times, "at", "1798759999.5"), (traces, "trace_id", other_id), (process, "by", other_id)]
+        [(times, "at", "1798758099.5"), (traces, "trace_id", other_id), (process, "by", other_id)]
     {
         let model = Model::of_outputs("", &[("one", "", rows), ("other", "", rows)]);
         assert_held(&model.judge_changed(&ALL, set(1, column, Some(text))));
@@ -262,4 +262,19 @@ fn a_column_from_the_inputs_is_no_pointer_whatever_its_name() {
     };
     let model = Model::of_outputs("", &[("orders", "", orders), ("payments", "", payments)]);
     assert_broken(&model.judge_changed(&ALL, set(1, "order_id", Some("2"))), [1, 1, 0, 0]);
+}
+
+#[test]
+fn a_time_may_be_late_by_the_fault_but_not_by_days() {
+    let expiry: Rows = |world| {
+        with(world, "until", |_, input| {
+            (1_798_758_000 + 30 * 86_400 + input.at_ms / 1_000).to_string()
+        })
+    };
+    let judged = |later_s: u64| {
+        let until = (1_798_758_000 + 30 * 86_400 + later_s).to_string();
+        Model::new("key = ['n']", expiry).judge_changed(&ALL, set(0, "until", Some(&until)))
+    };
+    assert_held(&judged(900));
+    assert_wrong(&judged(30 * 86_400), "until for n = 3 is 30 days too late");
 }

@@ -41,6 +41,9 @@ const TIMES: &[&str] = &["2ddd-dd-dd", "2ddd/dd/dd", "dd:dd", "d:dd:dd"];
 /// The digits of a Unix time in s, ms, µs and ns, and of 20270101100000 in s, ms and µs.
 const TIME_LENGTHS: [usize; 7] = [10, 13, 16, 19, 14, 17, 20];
 
+/// The days from 1 March of the year 0.
+const DAYS_UNTIL_1970: i64 = 719_468;
+
 /// The shortest words that are taken for random ids: of hexadecimal digits, and of any letters.
 const HEX_LENGTH_MIN: usize = 12;
 const TOKEN_LENGTH_MIN: usize = 16;
@@ -65,6 +68,8 @@ pub struct Masked {
     pub text: String,
     /// The hidden values that may also occur in another cell, in their order.
     pub values: Vec<String>,
+    /// The hidden times that have a date, in seconds since 1970 and without regard to their zone.
+    pub times: Vec<i64>,
 }
 
 /// A generated part at the start of a text, with its length in bytes.
@@ -79,9 +84,11 @@ impl Mask {
             Mask::Ids => mask_parts(cell, None),
             Mask::Numbers { kept } => mask_parts(cell, Some(kept)),
             Mask::Whole if PLACEHOLDERS.contains(&cell.to_lowercase().as_str()) => {
-                Masked { text: cell.to_string(), values: Vec::new() }
+                Masked { text: cell.to_string(), ..Masked::default() }
             }
-            Mask::Whole => Masked { text: ANY.to_string(), values: vec![cell.to_string()] },
+            Mask::Whole => {
+                Masked { text: ANY.to_string(), values: vec![cell.to_string()], times: Vec::new() }
+            }
         }
     }
 }
@@ -95,7 +102,10 @@ fn mask_parts(cell: &str, kept_numbers: Option<&BTreeSet<usize>>) -> Masked {
         let rest = &cell[at..];
         let starts_word = !cell[..at].ends_with(char::is_alphanumeric);
         let (length, is_hidden) = match starts_word.then(|| generated_part(rest)).flatten() {
-            Some(Part::Time(length)) => (length, true),
+            Some(Part::Time(length)) => {
+                masked.times.extend(seconds(rest));
+                (length, true)
+            }
             Some(Part::Id(length)) => {
                 masked.values.push(rest[..length].to_string());
                 (length, true)
@@ -146,6 +156,24 @@ fn generated_part(text: &str) -> Option<Part> {
     }
     let is_hex = text[..word].bytes().all(|byte| byte.is_ascii_hexdigit());
     (word >= if is_hex { HEX_LENGTH_MIN } else { TOKEN_LENGTH_MIN }).then_some(Part::Id(word))
+}
+
+/// The time at the start of a text, if that is a Unix time or a date with a time of day.
+fn seconds(text: &str) -> Option<i64> {
+    let number = |start: usize, digits: usize| text.get(start..start + digits)?.parse::<i64>().ok();
+    if !starts_like(text, "dddd-dd-dd") {
+        let is_unix_time = [10, 13, 16, 19].contains(&length_of(text, |c| c.is_ascii_digit()));
+        return number(0, 10).filter(|_| is_unix_time);
+    }
+    if !starts_like(text.get(11..)?, "dd:dd") {
+        return None;
+    }
+    // A year that starts in March has its leap day at its end.
+    let month = (number(5, 2)? + 9) % 12;
+    let year = number(0, 4)? - month / 10;
+    let day_of_year = (153 * month + 2) / 5 + number(8, 2)? - 1;
+    let days = 365 * year + year / 4 - year / 100 + year / 400 + day_of_year - DAYS_UNTIL_1970;
+    Some(((days * 24 + number(11, 2)?) * 60 + number(14, 2)?) * 60)
 }
 
 /// The length of the number at the start of a text, with its fraction, its exponent and its unit.
@@ -199,6 +227,15 @@ mod tests {
         for id in ["1798758001000-1", "5f0c3a9b12de", "V1StGXR8_Z5jdHi6B-myT"] {
             assert_masked(&Mask::Ids, &format!("job:{id}"), "job:*", &[id]);
         }
+    }
+
+    #[test]
+    fn a_time_with_a_date_has_its_seconds() {
+        for time in ["2026-12-31T23:00:00Z", "2026-12-31 23:00:09.5+00", "1798758000123"] {
+            assert_eq!(Mask::Ids.apply(time).times, [1_798_758_000], "{time}");
+        }
+        assert_eq!(Mask::Ids.apply("2028-02-29 00:00").times, [1_835_395_200]);
+        assert_eq!(Mask::Ids.apply("2027-01-01, at 10:00").times, [0; 0]);
     }
 
     #[test]

@@ -170,7 +170,7 @@ fn remedy(output: &Output, compared: &Compared) -> Option<String> {
     let (column, condition) = match (unset, changed, found.links.first()) {
         (Some(column), ..) => (column, "may stay empty"),
         (_, Some(column), _) => (column, "may change"),
-        (.., Some(link)) => (&link.slot.column, "need not match other rows"),
+        (.., Some(link)) => (&link.slot.column, "may differ like this"),
         _ => {
             return (found.unexpected.len() > found.lost.len()).then(|| {
                 format!(

@@ -36,6 +36,8 @@ pub struct Comparison<'a> {
     pub references: References<'a>,
     /// Whether rows may still have been on their way when the run ended.
     pub is_pending: bool,
+    /// Whether the run has the same clock as the reference runs: a virtual one that no fault has set.
+    pub has_same_clock: bool,
     /// The messages that the reference runs send last.
     pub late: &'a [usize],
 }
@@ -152,6 +154,7 @@ impl Comparison<'_> {
     fn with_search<T>(&self, shape: &Shape, group: &[usize], work: impl FnOnce(&Search) -> T) -> T {
         work(&Search {
             outputs: self.outputs(),
+            has_same_clock: self.has_same_clock,
             group,
             shape,
             observed: &shape.state_of(self.run),

@@ -10,9 +10,10 @@
 
 use super::comparison::{Compared, Comparison, may_be_by_order};
 use super::differences::{Differences, Keyed, differing_columns, keyed, size};
+use super::links::moved_times;
 use super::references::final_rows;
 use super::shape::Shape;
-use super::state::State;
+use super::state::{Slot, State};
 use super::wording;
 use crate::plan::application::Variation;
 use aftermath_core::application::{Compare, Row, View};
@@ -166,18 +167,20 @@ impl Excuses<'_> {
             let Ok(other) = (self.comparison.references)(&variation) else { continue };
             let states =
                 [&self.comparison.expectation.plain, &other].map(|run| self.shape.state_of(run));
-            for link in self.shape.links.iter().filter(|link| !link.is_kept(&states[0], &states[1]))
-            {
-                if let Some(first) = broken.iter().find(|it| link.slots.contains(&it.slot)) {
-                    compared.doubt = Some(format!(
-                        "has a row whose {}, but such rows also change without a fault if the \
-                         inputs {how}; if that is right, write ignore = [\"{}\"]",
-                        first.text,
-                        wording::column(&first.slot.column)
-                    ));
-                }
-                broken.retain(|it| !link.slots.contains(&it.slot));
+            let [plain, other] = &states;
+            let links = self.shape.links.iter().filter(|link| !link.is_kept(plain, other));
+            let mut times = Vec::from_iter(&self.shape.steady_times);
+            times.retain(|slot| !moved_times(slot, other, plain).is_empty());
+            let loose: BTreeSet<&Slot> = links.flat_map(|link| &link.slots).chain(times).collect();
+            if let Some(first) = broken.iter().find(|it| loose.contains(&it.slot)) {
+                compared.doubt = Some(format!(
+                    "has a row whose {}, but such rows also change without a fault if the inputs \
+                     {how}; if that is right, write ignore = [\"{}\"]",
+                    first.text,
+                    wording::column(&first.slot.column)
+                ));
             }
+            broken.retain(|it| !loose.contains(&it.slot));
         }
     }
 

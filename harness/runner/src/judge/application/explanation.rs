@@ -14,6 +14,7 @@
 
 use super::copies::Copies;
 use super::differences::{Differences, size};
+use super::links::{BrokenLink, moved_times};
 use super::shape::Shape;
 use super::state::State;
 use aftermath_core::application::Output;
@@ -34,6 +35,8 @@ pub struct Search<'a> {
     pub observed: &'a State,
     pub copies: &'a Copies,
     pub state_of: StateOf<'a>,
+    /// Whether all runs have the same clock, so that their times can be compared.
+    pub has_same_clock: bool,
 }
 
 /// One reference run, compared with the judged run.
@@ -151,8 +154,14 @@ impl Search<'_> {
         };
         let mut links = Vec::from_iter(&self.shape.links);
         links.retain(|link| link.slots.iter().all(|slot| has_right_rows(slot.output)));
-        for broken in links.iter().flat_map(|link| link.broken(self.outputs, self.observed, right))
-        {
+        let mut broken: Vec<BrokenLink> =
+            links.iter().flat_map(|link| link.broken(self.outputs, self.observed, right)).collect();
+        for slot in &self.shape.steady_times {
+            if self.has_same_clock && has_right_rows(slot.output) {
+                broken.extend(moved_times(slot, self.observed, right));
+            }
+        }
+        for broken in broken {
             all[place_of(broken.slot.output).expect("it is in the group")].links.push(broken);
         }
         all

@@ -90,12 +90,15 @@ pub fn record(judged: &ApplicationRun, id: RunId) -> Record {
             let mut evidence = evidence::collect(spec, recorded, expectation);
             let is_pending = evidence::is_pending(recorded, expectation);
             let references = judged.references;
+            let has_same_clock =
+                spec.deterministic && faults.iter().all(|fault| !fault.kind.starts_with("clock"));
             let comparison = Comparison {
                 application,
                 run: recorded,
                 expectation,
                 references,
                 is_pending,
+                has_same_clock,
                 late: &[],
             };
             let (outputs, mut doubts) = judge_outputs(&comparison, &faults, &mut section);

@@ -8,7 +8,7 @@ use super::columns::{as_batches, check_what_is_left, stable_view};
 use super::links::{self, Evidence, Link};
 use super::references::final_rows;
 use super::row_numbers::Numbering;
-use super::state::State;
+use super::state::{Slot, State};
 use aftermath_core::application::masks::Mask;
 use aftermath_core::application::{Output, View};
 use aftermath_core::workload::Recorded;
@@ -20,6 +20,8 @@ pub struct Shape {
     /// For each output, the part that is compared, or else the reason why none can be.
     pub views: Vec<Result<View, String>>,
     pub links: Vec<Link>,
+    /// The slots whose times are near each other in the runs without faults.
+    pub steady_times: Vec<Slot>,
     /// The columns that number their rows, each with the index of its output.
     row_numbers: BTreeSet<(usize, String)>,
     /// The plain and the shifted reference run.
@@ -33,7 +35,9 @@ impl Shape {
         runs: [Arc<Recorded>; 2],
     ) -> Shape {
         let row_numbers = BTreeSet::new();
-        let mut shape = Shape { views, links: Vec::new(), row_numbers, runs }.with_links(outputs);
+        let mut shape =
+            Shape { views, links: Vec::new(), steady_times: Vec::new(), row_numbers, runs }
+                .with_links(outputs);
         for (number, output) in outputs.iter().enumerate() {
             let Ok(view) = &shape.views[number] else { continue };
             let is_linked = |column: &str| {
@@ -57,6 +61,8 @@ impl Shape {
         let states = &self.runs.each_ref().map(|run| self.state_of(run));
         let evidence = Evidence { outputs, states, row_numbers: &self.row_numbers };
         self.links = evidence.links();
+        let is_steady = |slot: &&Slot| links::moved_times(slot, &states[1], &states[0]).is_empty();
+        self.steady_times = states[0].times.keys().filter(is_steady).cloned().collect();
         self
     }
 

@@ -21,11 +21,19 @@ pub struct State {
     pub rows: Vec<Keyed>,
     /// The values of each slot, each with the row that has it.
     pub values: BTreeMap<Slot, Vec<(String, Rc<Row>)>>,
+    /// The same for the generated times, in seconds.
+    pub times: BTreeMap<Slot, Vec<(i64, Rc<Row>)>>,
+    pub length_ns: u64,
 }
 
 impl State {
     pub fn of(views: &[Result<View, String>], run: &Recorded) -> State {
-        let mut state = State { rows: vec![Keyed::new(); views.len()], values: BTreeMap::new() };
+        let mut state = State {
+            rows: vec![Keyed::new(); views.len()],
+            values: BTreeMap::new(),
+            times: BTreeMap::new(),
+            length_ns: run.length_ns,
+        };
         for (output, view) in views.iter().enumerate() {
             let Ok(view) = view else { continue };
             for row in view.unfold(final_rows(run, output)) {
@@ -33,6 +41,13 @@ impl State {
                 for Generated { column, nth, value } in view.generated(&row) {
                     let values = state.values.entry(Slot { output, column, nth }).or_default();
                     values.push((value, Rc::clone(&shown)));
+                }
+                for (column, mask) in &view.masks {
+                    let times = row.get(column).map(|cell| mask.apply(cell).times);
+                    for (nth, seconds) in times.into_iter().flatten().enumerate() {
+                        let slot = Slot { output, column: column.clone(), nth };
+                        state.times.entry(slot).or_default().push((seconds, Rc::clone(&shown)));
+                    }
                 }
                 let copies = state.rows[output].entry(view.key_of(&shown)).or_default();
                 copies.push(Rc::unwrap_or_clone(shown));

@@ -6,7 +6,7 @@ use aftermath_core::application::Row;
 use aftermath_core::application::cells::{CALL_NUMBER, is_beside};
 use aftermath_core::application::lists::INHERITED;
 use aftermath_core::application::masks::ANY;
-use aftermath_record::words::{distinct, list};
+use aftermath_record::words::{distinct, list, plural};
 
 /// The advice for an output that shows only some of its pages.
 pub const READ_ALL_PAGES: &str = "ask for all rows in its URL, as with `?limit=1000`, or write \
@@ -20,9 +20,10 @@ pub fn row(row: &Row) -> String {
     if is_beside(row) {
         return "the response as a whole".to_string();
     }
-    // A generated value says nothing about which row is meant.
-    let is_telling = |text: &String| text != ANY || row.values().all(|text| text == ANY);
-    let cells = row.iter().filter(|(_, text)| is_telling(text));
+    // A generated value says nothing about which row is meant, unless it is all that the row has.
+    let mut own = row.iter().filter(|(name, _)| !name.starts_with(INHERITED));
+    let has_nothing_else = own.all(|(_, text)| is_all_generated(text));
+    let cells = row.iter().filter(|(_, text)| has_nothing_else || !is_all_generated(text));
     let cells: Vec<String> =
         cells.map(|(name, text)| format!("{} = {text}", column(name))).collect();
     shorten(cells.join(", "))
@@ -47,13 +48,24 @@ pub fn wrong_row(wrong: &WrongRow) -> String {
     let text = |row: &Row, name| match row.get(name).map(String::as_str) {
         None => "null".to_string(),
         Some("") => "empty".to_string(),
-        Some(ANY) => "set".to_string(),
+        Some(text) if is_all_generated(text) => "set".to_string(),
         Some(text) => text.to_string(),
     };
     let clauses = differing_columns(observed, expected).into_iter().map(|name| {
         format!("{} is {} instead of {}", column(name), text(observed, name), text(expected, name))
     });
     format!("{} for {}", shorten(list(clauses.collect())), row(key))
+}
+
+/// A long time, rounded: "2 hours", "30 days".
+pub fn span(seconds: u64) -> String {
+    let hours = (seconds + 1_800) / 3_600;
+    if hours < 48 { plural(hours, "hour") } else { plural((hours + 12) / 24, "day") }
+}
+
+/// Whether nothing is left of a cell under its mask.
+fn is_all_generated(text: &str) -> bool {
+    text.split(' ').all(|word| word == ANY)
 }
 
 /// The words of a name in small letters, whether it joins them with signs or with capitals.

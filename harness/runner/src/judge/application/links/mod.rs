@@ -15,10 +15,13 @@
 //! |---|---|
 //! | this file | finds the links in runs without faults |
 //! | `check` | finds those that a run has broken |
+//! | `times` | finds the times that a run has moved too far |
 
 mod check;
+mod times;
 
 pub use check::BrokenLink;
+pub use times::moved_times;
 
 use super::state::{Slot, State};
 use aftermath_core::application::lists::INHERITED;

@@ -1,0 +1,37 @@
+//! A generated time is linked to the clock. A fault may delay it by as long as the run lasts, but it
+//! cannot move it by days, as a renewal does that is applied twice.
+
+use super::BrokenLink;
+use crate::judge::application::state::{Slot, State};
+use crate::judge::application::wording;
+use aftermath_core::application::Row;
+use aftermath_systems::protocol::SECOND;
+use std::collections::BTreeMap;
+
+/// A time may also differ by this much, as after the backoff of a retry, s.
+const SLACK_S: u64 = 30 * 60;
+
+/// The times in a slot that are far from each time of the same row in the state `right`.
+pub fn moved_times(slot: &Slot, observed: &State, right: &State) -> Vec<BrokenLink> {
+    let mut expected: BTreeMap<&Row, Vec<i64>> = BTreeMap::new();
+    for (seconds, row) in right.times.get(slot).into_iter().flatten() {
+        expected.entry(row).or_default().push(*seconds);
+    }
+    let allowed_s = SLACK_S + observed.length_ns.max(right.length_ns) / SECOND;
+    let mut moved = Vec::new();
+    for (seconds, row) in observed.times.get(slot).into_iter().flatten() {
+        let distances = expected.get(&**row).into_iter().flatten().map(|other| seconds - other);
+        let Some(distance_s) = distances.min_by_key(|distance| distance.abs()) else { continue };
+        if distance_s.unsigned_abs() > allowed_s {
+            let text = format!(
+                "{} for {} is {} too {}",
+                wording::column(&slot.column),
+                wording::row(row),
+                wording::span(distance_s.unsigned_abs()),
+                if distance_s > 0 { "late" } else { "early" }
+            );
+            moved.push(BrokenLink { slot: slot.clone(), text });
+        }
+    }
+    moved
+}
