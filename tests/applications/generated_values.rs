@@ -278,3 +278,22 @@ fn a_time_may_be_late_by_the_fault_but_not_by_days() {
     assert_held(&judged(900));
     assert_wrong(&judged(30 * 86_400), "until for n = 3 is 30 days too late");
 }
+
+#[test]
+fn the_totals_of_batches_must_add_up() {
+    let payouts: Rows = |world| {
+        let together =
+            world.applied.chunk_by(|one, other| one.at_ms / 1_000 == other.at_ms / 1_000);
+        let payout = |batch: &[Applied]| {
+            let total = row([("total", batch.iter().map(|input| input.n).sum())]);
+            list_of(batch, false).into_iter().chain(total).collect()
+        };
+        together.map(payout).collect()
+    };
+    let model = Model::new("", payouts);
+    assert_held(&model.judge(&ALL));
+    let record = model.judge_changed(&ALL, |run| {
+        run.application.outputs[0].rows[0].insert("total".to_string(), "20".to_string());
+    });
+    assert_wrong(&record, "$.sum of total is 26 instead of 21 for the output as a whole");
+}

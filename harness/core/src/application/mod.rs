@@ -18,7 +18,7 @@ mod rows;
 mod run;
 mod stores;
 
-pub use rows::{Generated, Row, View, counted};
+pub use rows::{Generated, Row, View, counted, sum};
 pub use run::{ApplicationPlan, Change, Goal, Observation, OutputLog, PlannedSend, Reading, Sent};
 pub use stores::{Inventory, Store};
 

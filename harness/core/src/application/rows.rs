@@ -32,6 +32,8 @@ pub struct View {
     pub lists: BTreeSet<String>,
     /// Whether the rows with those lists are batches, of which only the elements count.
     pub is_batched: bool,
+    /// The columns of batches that are compared by their sums, which make one more row.
+    pub summed: BTreeSet<String>,
 }
 
 /// One generated value of a row.
@@ -53,6 +55,7 @@ impl View {
             masks: BTreeMap::new(),
             lists: BTreeSet::new(),
             is_batched: false,
+            summed: BTreeSet::new(),
         }
     }
 
@@ -74,6 +77,14 @@ impl View {
         };
         if !self.shows(BESIDE) {
             rows.retain(|row| !is_beside(row));
+        }
+        if !self.summed.is_empty() {
+            let cell = |column: &String| (format!("{BESIDE}.sum of {column}"), sum(&rows, column));
+            let sums: Row = self.summed.iter().map(cell).collect();
+            match rows.iter_mut().find(|row| is_beside(row)) {
+                Some(beside) => beside.extend(sums),
+                None => rows.push(sums),
+            }
         }
         let inherit = |row: &Row, column: &str| {
             let is_identified_by_key = self.compare != Compare::Multiset && !is_inheriting(row);
@@ -141,6 +152,13 @@ impl View {
         let in_key = row.iter().filter(|(column, _)| self.key.contains(column));
         in_key.map(|(column, text)| (column.clone(), text.clone())).collect()
     }
+}
+
+/// The sum of the numbers in a column.
+pub fn sum(rows: &[Row], column: &str) -> String {
+    let numbers = rows.iter().filter_map(|row| row.get(column)?.parse::<f64>().ok());
+    let text = numbers.fold(0.0, |sum, number| sum + number).to_string();
+    rounded(&text).unwrap_or(text)
 }
 
 fn is_inheriting(row: &Row) -> bool {

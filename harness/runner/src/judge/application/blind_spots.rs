@@ -208,7 +208,7 @@ fn arrivals(view: &View, run: &Recorded, number: usize, final_rows: &[Row]) -> V
     let mut seen: BTreeMap<Row, Vec<Row>> = BTreeMap::new();
     let mut arrivals = Vec::new();
     for change in &run.application.outputs[number].changes {
-        for row in view.reduce(&change.rows) {
+        for row in view.reduce(&change.rows).into_iter().filter(|row| !cells::is_beside(row)) {
             let key = view.key_of(&row);
             let in_the_end = lasting.get(&key).copied().unwrap_or(0) as usize;
             let earlier = seen.entry(key).or_default();

@@ -11,9 +11,10 @@
 
 use super::wording;
 use aftermath_core::application::cells::is_beside;
-use aftermath_core::application::lists::{elements, is_within};
+use aftermath_core::application::lists::{INHERITED, elements, is_within};
 use aftermath_core::application::masks::{ANY, Mask};
-use aftermath_core::application::{Compare, Row, View, counted};
+use aftermath_core::application::{Compare, Output, Row, View, counted, sum};
+use aftermath_core::claims::Claims;
 use std::collections::BTreeSet;
 
 pub type Columns = BTreeSet<String>;
@@ -110,6 +111,28 @@ pub fn as_batches(view: &View, rows: &[Row]) -> Option<View> {
     let mut batched = View { is_batched: true, ..view.clone() };
     batched.lists.extend(list_columns(view, &view.reduce(rows)));
     (view.compare == Compare::Multiset && !batched.lists.is_empty()).then_some(batched)
+}
+
+/// Adds the columns beside a list whose values depend on the batches, and whose sum does not, such as
+/// the total of a payout. An output that may lose or repeat a batch has no such sum.
+pub fn with_sums(mut view: View, output: &Output, runs: &[&[Row]]) -> View {
+    if view.lists.is_empty() || output.claims != Claims::ExactlyOnce {
+        return view;
+    }
+    let written = View::of(output);
+    let tables = tables_of(&written, runs);
+    let is_conserved = |column: &String| {
+        let sums: BTreeSet<String> = tables.iter().map(|table| sum(table, column)).collect();
+        sums.len() == 1 && !sums.contains("0") && !agree(&tables, &Columns::from([column.clone()]))
+    };
+    let hidden = |column: &String| {
+        [column.clone(), format!("{INHERITED}{column}")]
+            .iter()
+            .any(|it| view.masks.contains_key(it))
+    };
+    let summed = columns_of(tables[0].iter()).into_iter().filter(hidden).filter(is_conserved);
+    view.summed = summed.collect();
+    view
 }
 
 /// Unfolds the lists that differ between the runs, or within which the scenario ignores a field.

@@ -1,6 +1,6 @@
 //! What the two main reference runs say about every other run of an application.
 
-use super::columns::stable_view;
+use super::columns::{stable_view, with_sums};
 use super::references::{References, final_rows};
 use super::shape::Shape;
 use super::{stated, wording};
@@ -103,7 +103,8 @@ fn view_of(
                     other ids; state only columns that follow from the inputs"
             .to_string());
     }
-    let view = stable_view(&written, &[&log.rows, final_rows(shifted, number)])?;
+    let runs = [&log.rows[..], final_rows(shifted, number)];
+    let view = with_sums(stable_view(&written, &runs)?, output, &runs);
     if is_unchanged(&view, log) {
         return Err(format!(
             "is the same before and after the inputs, so no loss could be detected{}",

@@ -4,7 +4,7 @@
 //! The two main reference runs give the first shape. Further ones refine it, but only for a run that
 //! differs under it.
 
-use super::columns::{as_batches, check_what_is_left, stable_view};
+use super::columns::{as_batches, check_what_is_left, stable_view, with_sums};
 use super::links::{self, Evidence, Link};
 use super::references::final_rows;
 use super::row_numbers::Numbering;
@@ -121,7 +121,7 @@ impl Shape {
                 && let Ok(view) = stable_view(&View::of(output), &runs)
                 && view.is_batched
             {
-                shape.views[number] = Ok(view);
+                shape.views[number] = Ok(with_sums(view, output, &runs));
             }
         }
         (shape.views != self.views).then(|| shape.with_links(outputs))

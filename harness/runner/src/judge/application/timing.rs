@@ -7,6 +7,7 @@
 
 use crate::judge::disruption::Account;
 use crate::judge::lateness::{ExpectedOutput, Fate, FaultSpan};
+use aftermath_core::application::cells::is_beside;
 use aftermath_core::application::{OutputLog, Row, View};
 use aftermath_core::workload::Recorded;
 use aftermath_record::record::{Fault, Time};
@@ -84,6 +85,9 @@ impl Timing<'_> {
         for change in self.log(run).changes.iter().filter(|change| change.at_ns > 0) {
             // One poll may show several updates of a key, and each is an arrival.
             for row in change.rows.chunks(1).flat_map(|row| self.view.reduce(row)) {
+                if is_beside(&row) {
+                    continue;
+                }
                 let arrivals = by_key.entry(self.view.key_of(&row)).or_default();
                 // A row with a list comes again with each new element, and brings the old ones along.
                 let is_known = !self.view.lists.is_empty()

@@ -18,7 +18,7 @@ pub fn row(row: &Row) -> String {
         return "the last row".to_string();
     }
     if is_beside(row) {
-        return "the response as a whole".to_string();
+        return "the output as a whole".to_string();
     }
     // A generated value says nothing about which row is meant, unless it is all that the row has.
     let mut own = row.iter().filter(|(name, _)| !name.starts_with(INHERITED));
