@@ -121,7 +121,7 @@ fn a_running_total_or_a_repeated_number_is_no_row_number() {
     let issued_twice = Model::new("key = ['n']", invoices).judge_changed(&ALL, |run| {
         run.application.outputs[0].rows[3] = row([("invoice", 3), ("n", 4)]);
     });
-    assert_inconclusive(&issued_twice, "`ordered = true`");
+    assert_broken(&issued_twice, [0, 0, 1, 0]);
 }
 
 #[test]

@@ -8,6 +8,7 @@
 //! | the id of a process within a generated text | has the same number in every row |
 //! | time alone | lasts as long as this run |
 
+use super::columns::{agree, columns_of};
 use super::comparison::{Compared, Comparison, may_be_by_order};
 use super::differences::{Differences, Keyed, differing_columns, keyed, size};
 use super::links::moved_times;
@@ -16,10 +17,10 @@ use super::shape::Shape;
 use super::state::{Slot, State};
 use super::wording;
 use crate::plan::application::Variation;
-use aftermath_core::application::{Compare, Row, View};
+use aftermath_core::application::{Compare, Row, View, counted};
 use aftermath_core::workload::Recorded;
 use aftermath_systems::protocol::{Nanos, SECOND};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// A run that outlasts the plain reference run by more than this is checked against a longer one,
 /// whose length is a multiple of this, so that runs can share it, ns.
@@ -85,7 +86,9 @@ impl Excuses<'_> {
         }
         let plain = self.rows(number, &self.comparison.expectation.plain);
         let reversed = self.rows(number, &*(self.comparison.references)(&Variation::Reversed)?);
-        if plain == reversed {
+        if plain == reversed
+            || repeats_a_number(&plain, &reversed, &self.rows(number, self.comparison.run))
+        {
             return Ok(false);
         }
         let before = found.count();
@@ -231,6 +234,28 @@ impl Excuses<'_> {
         }
         Ok(())
     }
+}
+
+/// Whether two different rows share a value of a column that hands out the same values, each once, in
+/// any order of the inputs. No order gives two invoices one number.
+fn repeats_a_number(plain: &Keyed, reversed: &Keyed, observed: &Keyed) -> bool {
+    fn values<'a>(rows: &'a Keyed, column: &str) -> BTreeMap<&'a String, u64> {
+        let distinct: BTreeSet<&Row> = rows.values().flatten().collect();
+        counted(distinct.into_iter().filter_map(|row| row.get(column)))
+    }
+    let all: Vec<Vec<Row>> =
+        [plain, reversed].iter().map(|rows| rows.values().flatten().cloned().collect()).collect();
+    let columns = columns_of(all[0].iter());
+    columns.iter().any(|column| {
+        let normal = values(plain, column);
+        let mut rest = columns.clone();
+        rest.remove(column);
+        normal.len() as u64 == size(plain)
+            && normal == values(reversed, column)
+            && agree(&all, &rest)
+            && values(observed, column).values().any(|count| *count > 1)
+            && size(observed) <= size(plain)
+    })
 }
 
 fn take_back_all(compared: &mut Compared, doubt: &str) {
