@@ -297,3 +297,19 @@ fn the_totals_of_batches_must_add_up() {
     });
     assert_wrong(&record, "$.sum of total is 26 instead of 21 for the output as a whole");
 }
+
+#[test]
+fn a_resend_does_not_excuse_a_link_that_it_breaks() {
+    fn codes(world: &World, keeps_first: bool) -> Vec<Row> {
+        let mut rows = with_uuid(world, "code");
+        if !keeps_first {
+            rows.reverse();
+        }
+        rows.dedup_by_key(|row| row["n"].clone());
+        rows
+    }
+    let sent: Rows = |world| codes(world, true);
+    let stored: Rows = |world| codes(world, false);
+    let model = Model::of_outputs("", &[("texts", "", sent), ("users", "", stored)]);
+    assert_broken(&model.judge_changed(&REPEATS_3, unknown_once(2)), [0, 0, 1, 0]);
+}

@@ -215,10 +215,14 @@ impl Comparison<'_> {
         };
         let each = search.group.iter().zip(&trial.differences).zip(without_resends);
         let compared = each.map(|((output, lenient), strict)| {
-            let from_resends = strict.count().saturating_sub(lenient.count()) as u64;
             let violates = |found: &Differences| found.violations(&self.outputs()[*output]) > 0;
-            let is_strict =
-                self.is_end_to_end(*output) && (violates(&strict) || !violates(lenient));
+            // A resend may repeat rows. One that only breaks a link has spoilt the first copy.
+            let is_spoilt = strict.links.len() == strict.count()
+                && strict.links.iter().any(|link| !search.shape.steady_times.contains(&link.slot));
+            let is_strict = is_spoilt
+                || (self.is_end_to_end(*output) && (violates(&strict) || !violates(lenient)));
+            let by_resends = strict.count().saturating_sub(lenient.count()) as u64;
+            let from_resends = if is_spoilt { 0 } else { by_resends };
             let differences = if is_strict { strict } else { lenient.clone() };
             Compared { view: view_of(search, *output), differences, from_resends, doubt: None }
         });
