@@ -1,9 +1,12 @@
 //! Turns one record into the cells of a row. The fields of a JSON object become columns, with dots
 //! in the names of nested ones.
 
-use super::Row;
 use serde_json::value::RawValue;
 use std::collections::BTreeMap;
+
+/// The text of each column. A column that is NULL is absent, and a nested field of JSON has a name
+/// with dots, such as `order.id`.
+pub type Row = BTreeMap<String, String>;
 
 /// The column of a record that is no JSON object.
 pub const VALUE: &str = "value";

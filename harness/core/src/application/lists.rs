@@ -6,8 +6,7 @@
 //!                                                   ^customer = ann, items.n = 2
 //! ```
 
-use super::Row;
-use super::cells::{add_json, as_strict_json};
+use super::cells::{Row, add_json, as_strict_json};
 use serde_json::value::RawValue;
 
 /// An element has cells of the row that it came from, with this before their names.

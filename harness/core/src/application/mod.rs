@@ -18,7 +18,8 @@ mod rows;
 mod run;
 mod stores;
 
-pub use rows::{Generated, Row, View, counted, sum};
+pub use cells::Row;
+pub use rows::{Generated, View, counted, sum};
 pub use run::{ApplicationPlan, Change, Goal, Observation, OutputLog, PlannedSend, Reading, Sent};
 pub use stores::{Inventory, Store};
 

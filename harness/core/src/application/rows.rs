@@ -1,6 +1,6 @@
 //! The rows of an output, and the part of them that is compared.
 
-use super::cells::{BESIDE, CALL_NUMBER, is_beside};
+use super::cells::{BESIDE, CALL_NUMBER, Row, is_beside};
 use super::lists::{self, INHERITED, is_within};
 use super::masks::Mask;
 use super::{Compare, Output};
@@ -14,10 +14,6 @@ const FLOAT_DECIMALS: usize = 9;
 /// A number with fewer characters or fewer decimals is taken to have no rounding error.
 const NOISY_FLOAT_LENGTH: usize = 16;
 const NOISY_FLOAT_DECIMALS: usize = 5;
-
-/// The text of each column. A column that is NULL is absent, and a nested field of JSON has a name
-/// with dots, such as `order.id`.
-pub type Row = BTreeMap<String, String>;
 
 /// The part of an output that is compared.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]

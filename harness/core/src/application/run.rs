@@ -1,7 +1,8 @@
 //! The plan of one run of an application, and what that run observed.
 
+use super::cells::Row;
 use super::cells::is_beside;
-use super::rows::{Row, View, counted};
+use super::rows::{View, counted};
 use super::{Output, Store};
 use crate::servers::Holdings;
 use aftermath_units::Nanos;

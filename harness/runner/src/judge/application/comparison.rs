@@ -1,31 +1,12 @@
-//! Compares the outputs of a run with the reference runs.
-//!
-//! 1. The outputs are [explained](super::explanation) together, under the first shape.
-//! 2. If rows differ, further reference runs may [refine](super::shape) the shape, and step 1 is
-//!    repeated.
-//! 3. The trial with the fewest violations is taken for the run without faults.
-//! 4. A difference that something else than the fault could make is [excused](super::excuses).
-//!
-//! A reference run is made only if a difference is left, so a run that holds costs none.
+//! One run with its reference runs, and the results of comparing them.
 
-use super::copies::{Copies, at_most_once};
 use super::differences::Differences;
-use super::excuses::Excuses;
 use super::expectation::Expectation;
-use super::explanation::{Search, Trial, Trials};
-use super::references::{References, final_rows};
-use super::shape::Shape;
-use super::state::State;
-use super::stated;
-use super::{causes, discovery};
+use super::references::References;
 use crate::plan::application::Variation;
 use aftermath_core::application::{Application, Output, View};
 use aftermath_core::workload::Recorded;
-use std::borrow::Cow;
 use std::sync::Arc;
-
-const TOO_MANY: &str = "has rows that may come from inputs with an unknown outcome, and those are \
-    too many to try each combination; use a shorter fault";
 
 /// One run, with all that it is compared with.
 #[derive(Clone, Copy)]
@@ -67,103 +48,8 @@ pub struct Explained {
 }
 
 impl Comparison<'_> {
-    /// Explains the outputs with these indices, all of which have a view.
-    ///
-    /// # Errors
-    /// Returns why a reference run that it needs has no result.
-    pub fn explain(&self, group: &[usize]) -> Result<Explained, String> {
-        let is_right = |explained: &Explained| {
-            group.iter().zip(&explained.outputs).all(|(number, compared)| {
-                compared.doubt.is_none()
-                    && compared.differences.violations(&self.outputs()[*number]) == 0
-            })
-        };
-        let in_order = self.explain_in_one_order(group)?;
-        // A refused input may have taken effect only when it was sent again, after all others.
-        let sent = self.run.application.sent.iter().enumerate();
-        let late = sent.filter(|(_, sent)| sent.is_late && sent.acknowledged_ns.is_some());
-        let late: Vec<usize> = late.map(|(message, _)| message).collect();
-        if late.is_empty() || is_right(&in_order) {
-            return Ok(in_order);
-        }
-        let as_sent = Comparison { late: &late, ..*self }.explain_in_one_order(group);
-        Ok(as_sent.ok().filter(is_right).unwrap_or(in_order))
-    }
-
-    fn explain_in_one_order(&self, group: &[usize]) -> Result<Explained, String> {
-        let (shape, trials) = self.refine(group)?;
-        let excuses = Excuses { comparison: self, shape: &shape, group };
-        let chosen = self.choose(&trials, &excuses)?;
-        let is_explained = self.violations(group, &chosen.differences) == 0;
-        let mut outputs = self.with_search(&shape, group, |search| {
-            if trials.is_complete || is_explained {
-                self.against(search, chosen)
-            } else {
-                Ok(self.against_all(search, &trials))
-            }
-        })?;
-        excuses.apply(&mut outputs, &chosen.state)?;
-        for (number, compared) in group.iter().zip(&mut outputs) {
-            if self.outputs()[*number].is_discovered {
-                discovery::excuse(&self.outputs()[*number], compared);
-            }
-        }
-        Ok(causes::explained(self, group, outputs, &trials, chosen))
-    }
-
-    /// The result of an output that must be empty.
-    pub fn against_no_rows(&self, number: usize) -> Compared {
-        let output = &self.outputs()[number];
-        let differences = stated::differences(output, final_rows(self.run, number));
-        let differences = differences.expect("it states its rows");
-        Compared { view: View::of(output), differences, from_resends: 0, doubt: None }
-    }
-
     pub fn outputs(&self) -> &[Output] {
         &self.application.outputs
-    }
-
-    /// Steps 1 and 2.
-    fn refine(&self, group: &[usize]) -> Result<(Cow<'_, Shape>, Trials), String> {
-        let mut shape = Cow::Borrowed(&self.expectation.shape);
-        let mut trials = self.with_search(&shape, group, |search| search.run())?;
-        let differs = |trials: &Trials, matters: &dyn Fn(usize, &Differences) -> bool| {
-            let nearest = trials.list.iter().min_by_key(|trial| trial.count());
-            let mut each = group.iter().zip(&nearest.expect("there is a trial").differences);
-            each.any(|(output, found)| matters(*output, found))
-        };
-        if differs(&trials, &|output, found| may_be_by_order(&self.outputs()[output], found)) {
-            let reversed = (self.references)(&Variation::Reversed)?;
-            if let Some(refined) = shape.with_row_numbers(self.outputs(), &reversed, self.run) {
-                trials = self.with_search(&refined, group, |search| search.run())?;
-                shape = Cow::Owned(refined);
-            }
-        }
-        // An application that fails under a backlog shows no batches, and that is all.
-        if differs(&trials, &|output, found| {
-            found.count() > 0 && shape.as_batches(output).is_some()
-        }) && let Ok(backlog) = (self.references)(&Variation::Backlog)
-            && let Some(refined) = shape.with_batches(self.outputs(), &backlog)
-        {
-            trials = self.with_search(&refined, group, |search| search.run())?;
-            shape = Cow::Owned(refined);
-        }
-        Ok((shape, trials))
-    }
-
-    fn with_search<T>(&self, shape: &Shape, group: &[usize], work: impl FnOnce(&Search) -> T) -> T {
-        work(&Search {
-            outputs: self.outputs(),
-            has_same_clock: self.has_same_clock,
-            group,
-            shape,
-            observed: &shape.state_of(self.run),
-            copies: &Copies::of(
-                &self.run.application.sent,
-                &self.expectation.plain.application.sent,
-            ),
-            state_of: &|copies| Ok(shape.state_of(&*self.with_copies(copies)?)),
-        })
     }
 
     /// The reference run that sends each message so often.
@@ -177,92 +63,10 @@ impl Comparison<'_> {
         (self.references)(&Variation::Copies(copies.to_vec()))
     }
 
-    /// Step 3. Only a certain violation accuses, so those count first.
-    fn choose<'t>(&self, trials: &'t Trials, excuses: &Excuses) -> Result<&'t Trial, String> {
-        let group = excuses.group;
-        let mut ranks = Vec::new();
-        for trial in &trials.list {
-            let violations = self.violations(group, &trial.differences);
-            ranks.push([violations, violations, trial.count()]);
-        }
-        if ranks.len() > 1 && ranks.iter().all(|[violations, ..]| *violations > 0) {
-            for (rank, trial) in ranks.iter_mut().zip(&trials.list) {
-                let mut certain = excuses.without_order(&trial.differences)?;
-                if self.is_pending {
-                    certain = certain.iter().map(Differences::while_pending).collect();
-                }
-                rank[0] = self.violations(group, &certain).min(1);
-            }
-        } else {
-            ranks.iter_mut().for_each(|rank| rank[0] = 0);
-        }
-        let ranked = ranks.into_iter().zip(&trials.list);
-        Ok(ranked.min_by_key(|(rank, _)| *rank).expect("there is a trial").1)
-    }
-
     pub fn violations(&self, group: &[usize], differences: &[Differences]) -> usize {
         let each = group.iter().zip(differences);
         each.map(|(output, found)| found.violations(&self.outputs()[*output])).sum()
     }
-
-    /// The differences from one trial. A guarantee end to end also counts what its resends add.
-    fn against(&self, search: &Search, trial: &Trial) -> Result<Vec<Compared>, String> {
-        let once = at_most_once(&trial.copies);
-        let without_resends = if once == trial.copies {
-            trial.differences.clone()
-        } else {
-            search.differences(&(search.state_of)(&once)?)
-        };
-        let each = search.group.iter().zip(&trial.differences).zip(without_resends);
-        let compared = each.map(|((output, lenient), strict)| {
-            let violates = |found: &Differences| found.violations(&self.outputs()[*output]) > 0;
-            // A resend may repeat rows. One that only breaks a link has spoilt the first copy.
-            let is_spoilt = strict.links.len() == strict.count()
-                && strict.links.iter().any(|link| !search.shape.steady_times.contains(&link.slot));
-            let is_strict = is_spoilt
-                || (self.is_end_to_end(*output) && (violates(&strict) || !violates(lenient)));
-            let by_resends = strict.count().saturating_sub(lenient.count()) as u64;
-            let from_resends = if is_spoilt { 0 } else { by_resends };
-            let differences = if is_strict { strict } else { lenient.clone() };
-            Compared { view: view_of(search, *output), differences, from_resends, doubt: None }
-        });
-        Ok(compared.collect())
-    }
-
-    /// The differences if an untried combination may be the right one. The fewest and the most copies
-    /// bound the number of rows, so a loss or a duplicate beyond those is certain. A sum can have any
-    /// value in between.
-    fn against_all(&self, search: &Search, trials: &Trials) -> Vec<Compared> {
-        let compared = search.group.iter().map(|output| {
-            let is_allowed = |trial: &&Trial| {
-                !self.is_end_to_end(*output) || trial.copies == at_most_once(&trial.copies)
-            };
-            let states: Vec<&State> =
-                trials.list.iter().filter(is_allowed).map(|trial| &trial.state).collect();
-            let outside = search.outside(*output, &states);
-            Compared {
-                view: view_of(search, *output),
-                differences: Differences { wrong: Vec::new(), unexpected: Vec::new(), ..outside },
-                from_resends: 0,
-                doubt: Some(TOO_MANY.to_string()),
-            }
-        });
-        compared.collect()
-    }
-
-    /// Whether what a resend explains counts against an output. The probe is resent even if its input
-    /// says not to, and no guarantee covers that.
-    fn is_end_to_end(&self, output: usize) -> bool {
-        let Application { inputs, messages, .. } = self.application;
-        let mut messages = messages.iter().zip(&self.run.application.sent);
-        self.outputs()[output].is_end_to_end
-            && !messages
-                .any(|(message, sent)| sent.attempts() > 1 && !inputs[message.input].resends)
-    }
-}
-
-fn view_of(search: &Search, output: usize) -> View {
-    search.shape.views[output].clone().expect("the group has views")
 }
 
 /// Whether another order of the inputs could make some of these differences.

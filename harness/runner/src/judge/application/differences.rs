@@ -11,15 +11,12 @@
 //! sum: 30           sum: 60        sum: 70       wrong
 //! ```
 
-use super::links::BrokenLink;
+use super::state::{Keyed, Slot};
 use aftermath_core::application::cells::is_beside;
 use aftermath_core::application::masks::ANY;
 use aftermath_core::application::{Compare, Output, Row, View};
 use aftermath_record::record::Counts;
-use std::collections::{BTreeMap, BTreeSet};
-
-/// The rows of an output that count, by their keys.
-pub type Keyed = BTreeMap<Row, Vec<Row>>;
+use std::collections::BTreeSet;
 
 pub fn keyed(view: &View, rows: &[Row]) -> Keyed {
     let mut keyed = Keyed::new();
@@ -48,6 +45,14 @@ impl WrongRow {
                 && !is_set(&self.observed, column)
         })
     }
+}
+
+/// A generated value that is in other rows than without faults.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct BrokenLink {
+    /// The place of the value that is blamed.
+    pub slot: Slot,
+    pub text: String,
 }
 
 /// The keys that differ. A key is listed once for each row that it lacks or has too many.

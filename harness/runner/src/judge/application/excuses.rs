@@ -10,11 +10,11 @@
 
 use super::columns::{agree, columns_of};
 use super::comparison::{Compared, Comparison, may_be_by_order};
-use super::differences::{Differences, Keyed, differing_columns, keyed, size};
+use super::differences::{Differences, differing_columns, keyed, size};
 use super::links::moved_times;
 use super::references::final_rows;
 use super::shape::Shape;
-use super::state::{Slot, State};
+use super::state::{Keyed, Slot, State};
 use super::wording;
 use crate::plan::application::Variation;
 use aftermath_core::application::{Compare, Row, View, counted};

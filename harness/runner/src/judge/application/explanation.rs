@@ -13,8 +13,8 @@
 //! | 2 orders, 2 invoices | 1 order, 1 invoice | 1 order, 1 invoice | duplicates |
 
 use super::copies::Copies;
-use super::differences::{Differences, size};
-use super::links::{BrokenLink, moved_times};
+use super::differences::{BrokenLink, Differences, size};
+use super::links::moved_times;
 use super::shape::Shape;
 use super::state::State;
 use aftermath_core::application::Output;

@@ -13,7 +13,7 @@
 //! | Which inputs may have taken effect, and how often? | `copies` |
 //! | Does one run without faults explain all outputs? | `explanation` |
 //! | Does anything but the fault explain a difference? | `excuses` |
-//! | In which order are those asked? | `comparison` |
+//! | In which order are those asked? | `procedure`, with `comparison` |
 //! | What does a difference mean for the inputs? | `causes`, with `mentions` |
 //! | When were the rows of an output due, and when did they come? | `timing` |
 //! | What did one output show? | `output` |
@@ -35,6 +35,7 @@ mod explanation;
 mod links;
 mod mentions;
 mod output;
+mod procedure;
 mod references;
 mod row_numbers;
 mod shape;

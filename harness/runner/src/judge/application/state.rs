@@ -1,11 +1,13 @@
 //! The end state of a run as it is compared: the rows of all outputs, and their generated values.
 
-use super::differences::Keyed;
 use super::references::final_rows;
 use aftermath_core::application::{Generated, Row, View};
 use aftermath_core::workload::Recorded;
 use std::collections::BTreeMap;
 use std::rc::Rc;
+
+/// The rows of an output that count, by their keys.
+pub type Keyed = BTreeMap<Row, Vec<Row>>;
 
 /// A place of generated values: a column of an output, and a position within its cells.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]

@@ -9,20 +9,13 @@
 //! | is only in further copies, as the fresh id of a retry | yes, unless one points at a missing row |
 
 use super::{Link, Occurrence, Profile, is_id, names_output};
+use crate::judge::application::differences::BrokenLink;
 use crate::judge::application::state::{Slot, State};
 use crate::judge::application::wording;
 use aftermath_core::application::cells::CALL_NUMBER;
 use aftermath_core::application::{Output, Row};
 use aftermath_record::record::Guarantee;
 use std::collections::{BTreeMap, BTreeSet};
-
-/// A generated value that is in other rows than without faults.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub struct BrokenLink {
-    /// The place of the value that is blamed.
-    pub slot: Slot,
-    pub text: String,
-}
 
 impl Link {
     /// The values of a run that cannot be paired. Its rows, apart from those values, must be right.

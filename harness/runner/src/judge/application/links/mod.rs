@@ -20,7 +20,6 @@
 mod check;
 mod times;
 
-pub use check::BrokenLink;
 pub use times::moved_times;
 
 use super::state::{Slot, State};

@@ -1,7 +1,7 @@
 //! A generated time is linked to the clock. A fault may delay it by as long as the run lasts, but it
 //! cannot move it by days, as a renewal does that is applied twice.
 
-use super::BrokenLink;
+use crate::judge::application::differences::BrokenLink;
 use crate::judge::application::state::{Slot, State};
 use crate::judge::application::wording;
 use aftermath_core::application::Row;
