@@ -5,7 +5,7 @@
 //! point gets a list of such circumstances, and points are chosen until every circumstance of the
 //! step has been met once.
 
-use aftermath_core::points::{Action, Content};
+use aftermath_core::points::{Action, Content, FileChange};
 use aftermath_runner::steps::sizes::SizeClasses;
 use aftermath_runner::steps::{Steps, WAIT_NS};
 use aftermath_systems::protocol::Nanos;
@@ -17,8 +17,11 @@ use std::collections::{BTreeMap, BTreeSet};
 const SIZE_CLASSES_MAX: usize = 3;
 
 /// Calls with one name may do different things, as the debit and the credit of a transfer do. So
-/// many of them after one input are told apart, and any more are taken for a loop.
+/// many of them after one input are always told apart, and any more may be a loop.
 const ROUNDS_MAX: usize = 3;
+
+/// A step gets so many further points for the calls of a series that is no loop.
+const SERIES_POINTS_MAX: usize = 24;
 
 /// Something about a point that may change the outcome of a fault there. Steps are given by their
 /// indices.
@@ -32,6 +35,12 @@ enum Circumstance<'a> {
     /// The number of the path that its node takes from one input to the next, and how often the
     /// node has made the same step on it so far.
     Place(usize, usize),
+    /// Its place in a longer series of calls with one name, each of which may end a transaction.
+    InSeries {
+        path: usize,
+        length: usize,
+        place: usize,
+    },
     /// Whether the next input is there without a wait.
     Backlog(bool),
     /// The class of its size: two statements with one name usually differ in length.
@@ -79,6 +88,14 @@ impl<'a> Circumstances<'a> {
         }
     }
 
+    /// How many points the candidates need for their series, beyond the usual number.
+    pub fn series_points(&self, candidates: &[usize]) -> usize {
+        let all = candidates.iter().flat_map(|index| &self.of_point[*index]);
+        let in_series: BTreeSet<&Circumstance> =
+            all.filter(|one| matches!(one, Circumstance::InSeries { .. })).collect();
+        in_series.len().min(SERIES_POINTS_MAX)
+    }
+
     /// Chooses at most `most` of the candidates. Among equals it takes a request before a reply,
     /// and then the one nearest to `near_ns`.
     pub fn choose(&self, candidates: &[usize], most: usize, near_ns: Nanos) -> Chosen {
@@ -124,6 +141,7 @@ impl<'a> Circumstances<'a> {
     ) {
         let is_input = |place: &usize| self.steps.list[own[*place].1].is_input;
         let inputs: Vec<usize> = (0..own.len()).filter(is_input).collect();
+        let mut series: BTreeMap<(usize, usize), Vec<Vec<usize>>> = BTreeMap::new();
         for ends in inputs.windows(2) {
             let stretch = &own[ends[0]..ends[1]];
             let mut path = Vec::new();
@@ -135,11 +153,48 @@ impl<'a> Circumstances<'a> {
             }
             let unused = numbers.len();
             let number = *numbers.entry(path).or_insert(unused);
-            let mut rounds: BTreeMap<usize, usize> = BTreeMap::new();
+            let mut rounds: BTreeMap<usize, Vec<usize>> = BTreeMap::new();
             for (index, step) in stretch {
-                let round = rounds.entry(*step).or_default();
-                *round = ROUNDS_MAX.min(*round + 1);
-                self.of_point[*index].push(Circumstance::Place(number, *round));
+                let calls = rounds.entry(*step).or_default();
+                calls.push(*index);
+                let round = calls.len().min(ROUNDS_MAX);
+                self.of_point[*index].push(Circumstance::Place(number, round));
+            }
+            for (step, mut calls) in rounds {
+                calls.retain(|index| !self.is_synced_write(*index, stretch));
+                series.entry((number, step)).or_default().push(calls);
+            }
+        }
+        for ((path, _), each_time) in series {
+            self.add_series(path, &each_time);
+        }
+    }
+
+    /// Whether a point writes to a file that is synced later in the stretch. That sync then marks the
+    /// end of the transaction. Without one, as in SQLite with `synchronous = NORMAL`, any write may.
+    fn is_synced_write(&self, index: usize, stretch: &[(usize, usize)]) -> bool {
+        let points = self.steps.points;
+        let Action::File(FileChange::Write, written) = &points[index].action else { return false };
+        stretch.iter().filter(|(other, _)| *other > index).any(|(other, _)| {
+            matches!(&points[*other].action, Action::File(FileChange::Sync, path) if path == written)
+        })
+    }
+
+    /// `each_time` has the calls of one step, for each time that a node has taken a path. Messages
+    /// whose number varies are a loop. The writes of a transaction vary with the pages that it touches.
+    fn add_series(&mut self, path: usize, each_time: &[Vec<usize>]) {
+        let is_steady = each_time.iter().all(|calls| calls.len() == each_time[0].len());
+        for calls in each_time.iter().filter(|calls| calls.len() > ROUNDS_MAX) {
+            let length = calls.len();
+            let is_series = match self.steps.points[calls[0]].action {
+                Action::File(..) => true,
+                Action::Send(_) => is_steady && length <= SERIES_POINTS_MAX,
+                _ => false,
+            };
+            if is_series {
+                for (place, index) in calls.iter().enumerate() {
+                    self.of_point[*index].push(Circumstance::InSeries { path, length, place });
+                }
             }
         }
     }

@@ -10,7 +10,7 @@ use aftermath_record::words::plural;
 use aftermath_runner::steps::{Roles, Step, Steps};
 use std::collections::BTreeSet;
 
-/// A fault is tried at no more than so many points of a step.
+/// A fault is tried at no more than so many points of a step, apart from those of a series.
 const POINTS_OF_STEP_MAX: usize = 6;
 
 /// The plan of one case.
@@ -52,7 +52,8 @@ impl Plan {
                 } else if scope.every_point {
                     Chosen { points: candidates, is_complete: true }
                 } else {
-                    survey.circumstances.choose(&candidates, POINTS_OF_STEP_MAX, middle_ns)
+                    let most = POINTS_OF_STEP_MAX + survey.circumstances.series_points(&candidates);
+                    survey.circumstances.choose(&candidates, most, middle_ns)
                 };
                 if !chosen.is_complete {
                     crowded.insert(&step.name);

@@ -206,6 +206,48 @@ fn a_rare_path_is_tried_although_its_steps_have_the_usual_names() {
     assert_eq!(after_crashes(&[Insert, Acknowledge]), [Outcome::Held, Outcome::Duplicated]);
 }
 
+/// The places within an order at which a sweep crashes a worker, if `handle` makes its points.
+fn crashed_places(step: &str, handle: impl Fn(&mut Run, u64)) -> BTreeSet<usize> {
+    let mut run = Run::default();
+    for order in 0..ORDERS {
+        run.call(("XREADGROUP orders", 100), 50 * MILLISECOND, (order, 0));
+        handle(&mut run, order);
+    }
+    let plan = Plan::new(&run.points, &roles(), &default_scope());
+    let crashes = plan.trials.iter().filter(|it| it.kind == Kind::Crash && it.step == step);
+    crashes.map(|trial| run.places[&trial.point.at_ns].1).collect()
+}
+
+#[test]
+fn each_write_of_a_series_is_tried_unless_a_sync_marks_its_end() {
+    let write = |run: &mut Run, order| {
+        for place in 1..=8 {
+            run.pass("worker1", Action::File(FileChange::Write, "wal".into()), None);
+            run.places.insert(run.now_ns, (order, place));
+        }
+    };
+    assert_eq!(crashed_places("write wal", write), BTreeSet::from_iter(1..=8));
+    let synced = crashed_places("write wal", |run, order| {
+        write(run, order);
+        run.pass("worker1", Action::File(FileChange::Sync, "wal".into()), None);
+    });
+    assert!(synced.len() <= 4, "{synced:?}");
+}
+
+#[test]
+fn each_request_of_a_series_is_tried_unless_their_number_varies() {
+    let commit = |run: &mut Run, order, count| {
+        for place in 1..=count {
+            run.call(("COMMIT", 10), 0, (order, place));
+        }
+    };
+    let steady = crashed_places("COMMIT to db1", |run, order| commit(run, order, 7));
+    assert_eq!(steady, BTreeSet::from_iter(1..=7));
+    let looped =
+        crashed_places("COMMIT to db1", |run, order| commit(run, order, 7 + order as usize % 2));
+    assert!(looped.len() <= 4, "{looped:?}");
+}
+
 #[test]
 fn a_backing_service_is_left_out_unless_it_is_named() {
     let operations = [Operation::Insert, Operation::Acknowledge];
