@@ -146,6 +146,17 @@ fn two_rows_must_not_share_an_id() {
 }
 
 #[test]
+fn a_time_may_be_a_julian_day() {
+    let loans: Rows = |world| {
+        with(world, "due", |_, input| format!("{:.8}", 2_461_427.5 + input.at_ms as f64 / 864e5))
+    };
+    let model = Model::new("key = ['n']", loans);
+    assert_held(&model.judge_changed(&ALL, set(0, "due", Some("2461427.501"))));
+    let record = model.judge_changed(&ALL, set(0, "due", Some("2461406.501")));
+    assert_wrong(&record, "due for n = 3 is 21 days too early");
+}
+
+#[test]
 fn a_row_that_points_at_the_one_before_it_depends_on_their_order() {
     let chain: Rows = |world| {
         let mut rows = orders(world);

@@ -41,6 +41,10 @@ const TIMES: &[&str] = &["2ddd-dd-dd", "2ddd/dd/dd", "dd:dd", "d:dd:dd"];
 /// The digits of a Unix time in s, ms, µs and ns, and of 20270101100000 in s, ms and µs.
 const TIME_LENGTHS: [usize; 7] = [10, 13, 16, 19, 14, 17, 20];
 
+/// The start of a Julian day of this century, as SQLite writes it, and that of 1 January 1970.
+const JULIAN_DAY: &str = "24ddddd.d";
+const JULIAN_DAY_OF_1970: f64 = 2_440_587.5;
+
 /// The days from 1 March of the year 0.
 const DAYS_UNTIL_1970: i64 = 719_468;
 
@@ -136,6 +140,9 @@ fn generated_part(text: &str) -> Option<Part> {
         let length = length_of(text, |c| c.is_ascii_digit() || "-/:.+TZ".contains(c));
         return Some(Part::Time(text[..length].trim_end_matches(['-', '/', ':', '.']).len()));
     }
+    if starts_like(text, JULIAN_DAY) {
+        return Some(Part::Time(number_length(text)));
+    }
     let digits = length_of(text, |c| c.is_ascii_digit());
     let word = length_of(text, |c| c.is_ascii_alphanumeric());
     if TIME_LENGTHS.contains(&digits) && digits == word && ("17".."21").contains(&&text[..2]) {
@@ -158,8 +165,12 @@ fn generated_part(text: &str) -> Option<Part> {
     (word >= if is_hex { HEX_LENGTH_MIN } else { TOKEN_LENGTH_MIN }).then_some(Part::Id(word))
 }
 
-/// The time at the start of a text, if that is a Unix time or a date with a time of day.
+/// The time at the start of a text, if that is a Unix time, a Julian day or a date with a time of day.
 fn seconds(text: &str) -> Option<i64> {
+    if starts_like(text, JULIAN_DAY) {
+        let day: f64 = text[..number_length(text)].parse().ok()?;
+        return Some(((day - JULIAN_DAY_OF_1970) * 86_400.0).round() as i64);
+    }
     let number = |start: usize, digits: usize| text.get(start..start + digits)?.parse::<i64>().ok();
     if !starts_like(text, "dddd-dd-dd") {
         let is_unix_time = [10, 13, 16, 19].contains(&length_of(text, |c| c.is_ascii_digit()));
@@ -231,7 +242,8 @@ mod tests {
 
     #[test]
     fn a_time_with_a_date_has_its_seconds() {
-        for time in ["2026-12-31T23:00:00Z", "2026-12-31 23:00:09.5+00", "1798758000123"] {
+        let julian = "2461406.458333333";
+        for time in ["2026-12-31T23:00:00Z", "2026-12-31 23:00:09.5+00", "1798758000123", julian] {
             assert_eq!(Mask::Ids.apply(time).times, [1_798_758_000], "{time}");
         }
         assert_eq!(Mask::Ids.apply("2028-02-29 00:00").times, [1_835_395_200]);
