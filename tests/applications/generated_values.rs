@@ -157,6 +157,16 @@ fn a_time_may_be_a_julian_day() {
 }
 
 #[test]
+fn a_duration_may_grow_to_the_length_of_the_run_but_not_to_the_time_since_1970() {
+    let renders: Rows =
+        |world| with(world, "seconds", |place, _| format!("0.0{}", 1 + (world.seed + place) % 3));
+    let model = Model::new("key = ['n']", renders);
+    assert_held(&model.judge_changed(&ALL, set(0, "seconds", Some("130.5"))));
+    let record = model.judge_changed(&ALL, set(0, "seconds", Some("1798758001.25")));
+    assert_wrong(&record, "seconds for n = 3 is 1798758001, and at most 0.03 without faults");
+}
+
+#[test]
 fn a_row_that_points_at_the_one_before_it_depends_on_their_order() {
     let chain: Rows = |world| {
         let mut rows = orders(world);

@@ -14,7 +14,7 @@
 
 use super::copies::Copies;
 use super::differences::{BrokenLink, Differences, size};
-use super::links::moved_times;
+use super::links::{moved_times, outgrown_numbers};
 use super::shape::Shape;
 use super::state::State;
 use aftermath_core::application::Output;
@@ -159,6 +159,11 @@ impl Search<'_> {
         for slot in &self.shape.steady_times {
             if self.has_same_clock && has_right_rows(slot.output) {
                 broken.extend(moved_times(slot, self.observed, right));
+            }
+        }
+        for slot in right.numbers.keys() {
+            if self.has_same_clock && has_right_rows(slot.output) {
+                broken.extend(outgrown_numbers(slot, self.observed, right));
             }
         }
         for broken in broken {

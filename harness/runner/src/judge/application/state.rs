@@ -1,6 +1,7 @@
 //! The end state of a run as it is compared: the rows of all outputs, and their generated values.
 
 use super::references::final_rows;
+use aftermath_core::application::masks::Mask;
 use aftermath_core::application::{Generated, Row, View};
 use aftermath_core::workload::Recorded;
 use std::collections::BTreeMap;
@@ -25,6 +26,8 @@ pub struct State {
     pub values: BTreeMap<Slot, Vec<(String, Rc<Row>)>>,
     /// The same for the generated times, in seconds.
     pub times: BTreeMap<Slot, Vec<(i64, Rc<Row>)>>,
+    /// The same for the generated cells that are nothing but a number.
+    pub numbers: BTreeMap<Slot, Vec<(f64, Rc<Row>)>>,
     pub length_ns: u64,
 }
 
@@ -34,6 +37,7 @@ impl State {
             rows: vec![Keyed::new(); views.len()],
             values: BTreeMap::new(),
             times: BTreeMap::new(),
+            numbers: BTreeMap::new(),
             length_ns: run.length_ns,
         };
         for (output, view) in views.iter().enumerate() {
@@ -45,10 +49,17 @@ impl State {
                     values.push((value, Rc::clone(&shown)));
                 }
                 for (column, mask) in &view.masks {
-                    let times = row.get(column).map(|cell| mask.apply(cell).times);
-                    for (nth, seconds) in times.into_iter().flatten().enumerate() {
-                        let slot = Slot { output, column: column.clone(), nth };
-                        state.times.entry(slot).or_default().push((seconds, Rc::clone(&shown)));
+                    let Some(cell) = row.get(column) else { continue };
+                    let slot = |nth| Slot { output, column: column.clone(), nth };
+                    for (nth, seconds) in mask.apply(cell).times.into_iter().enumerate() {
+                        state
+                            .times
+                            .entry(slot(nth))
+                            .or_default()
+                            .push((seconds, Rc::clone(&shown)));
+                    }
+                    if let (Mask::Numbers { .. }, Ok(number)) = (mask, cell.parse()) {
+                        state.numbers.entry(slot(0)).or_default().push((number, Rc::clone(&shown)));
                     }
                 }
                 let copies = state.rows[output].entry(view.key_of(&shown)).or_default();

@@ -15,11 +15,14 @@
 //! |---|---|
 //! | this file | finds the links in runs without faults |
 //! | `check` | finds those that a run has broken |
+//! | `sizes` | finds the numbers that have grown too much |
 //! | `times` | finds the times that a run has moved too far |
 
 mod check;
+mod sizes;
 mod times;
 
+pub use sizes::outgrown_numbers;
 pub use times::moved_times;
 
 use super::state::{Slot, State};

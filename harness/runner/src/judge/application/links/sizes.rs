@@ -1,0 +1,29 @@
+//! A generated number may be a duration in any unit, which a fault can stretch. It took at least a
+//! microsecond without faults, and takes at most the whole run. A number that has grown by more is no
+//! such duration: it may be the time since 1970, because its start was lost.
+
+use crate::judge::application::differences::BrokenLink;
+use crate::judge::application::state::{Slot, State};
+use crate::judge::application::wording;
+
+/// The shortest duration that a program is taken to measure, ns.
+const DURATION_MIN_NS: f64 = 1_000.0;
+
+/// The numbers in a slot that are far larger than any in the state `right`.
+pub fn outgrown_numbers(slot: &Slot, observed: &State, right: &State) -> Vec<BrokenLink> {
+    let expected = right.numbers.get(slot).into_iter().flatten();
+    let largest = expected.map(|(number, _)| number.abs()).fold(0.0, f64::max);
+    let allowed = largest * observed.length_ns as f64 / DURATION_MIN_NS;
+    let mut outgrown = Vec::new();
+    for (number, row) in observed.numbers.get(slot).into_iter().flatten() {
+        if largest > 0.0 && number.abs() > allowed {
+            let text = format!(
+                "{} for {} is {number:.0}, and at most {largest} without faults",
+                wording::column(&slot.column),
+                wording::row(row)
+            );
+            outgrown.push(BrokenLink { slot: slot.clone(), text });
+        }
+    }
+    outgrown
+}
