@@ -146,6 +146,15 @@ fn two_rows_must_not_share_an_id() {
 }
 
 #[test]
+fn two_columns_with_ids_of_their_own_must_not_share_one() {
+    let public: Rows = |world| with(world, "token", |place, _| uuid(world.seed + 1, 100 + place));
+    let model = Model::of_outputs("", &[("orders", "", orders), ("public", "", public)]);
+    assert_held(&model.judge(&REORDERS_3));
+    let record = model.judge_changed(&ALL, set(1, "token", Some(&uuid(6, 2))));
+    assert_wrong(&record, "token for n = 3 has the same id as id in orders");
+}
+
+#[test]
 fn a_time_may_be_a_julian_day() {
     let loans: Rows = |world| {
         with(world, "due", |_, input| format!("{:.8}", 2_461_427.5 + input.at_ms as f64 / 864e5))

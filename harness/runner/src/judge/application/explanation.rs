@@ -14,7 +14,7 @@
 
 use super::copies::Copies;
 use super::differences::{BrokenLink, Differences, size};
-use super::links::{moved_times, outgrown_numbers};
+use super::links::{joined_links, moved_times, outgrown_numbers};
 use super::shape::Shape;
 use super::state::State;
 use aftermath_core::application::Output;
@@ -156,6 +156,9 @@ impl Search<'_> {
         links.retain(|link| link.slots.iter().all(|slot| has_right_rows(slot.output)));
         let mut broken: Vec<BrokenLink> =
             links.iter().flat_map(|link| link.broken(self.outputs, self.observed, right)).collect();
+        if broken.is_empty() {
+            broken = joined_links(&links, self.outputs, self.observed, right);
+        }
         for slot in &self.shape.steady_times {
             if self.has_same_clock && has_right_rows(slot.output) {
                 broken.extend(moved_times(slot, self.observed, right));

@@ -15,13 +15,16 @@
 //! |---|---|
 //! | this file | finds the links in runs without faults |
 //! | `check` | finds those that a run has broken |
+//! | `apart` | finds those that a run has joined |
 //! | `sizes` | finds the numbers that have grown too much |
 //! | `times` | finds the times that a run has moved too far |
 
+mod apart;
 mod check;
 mod sizes;
 mod times;
 
+pub use apart::joined_links;
 pub use sizes::outgrown_numbers;
 pub use times::moved_times;
 
