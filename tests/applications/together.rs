@@ -141,3 +141,22 @@ fn a_resend_that_repeats_half_an_input_breaks_at_most_once_end_to_end() {
     });
     assert_broken(&record, [0, 1, 0, 0]);
 }
+
+#[test]
+fn an_ordered_output_keeps_the_order_of_its_rows() {
+    assert_held(&Model::new("key = ['n']", inserts).judge(&REORDERS_3));
+    let model = Model::new("key = ['n']\nordered = true\nguarantee = 'at-least-once'", inserts);
+    assert_held(&model.judge(&[1, 2, 3, 2, 3, 4, 5, 6]));
+    let record = model.judge(&REORDERS_3);
+    assert_broken(&record, [0, 0, 1, 0]);
+    assert_eq!(record.reasons, ["1 row of rows was wrong: n = 4 comes before n = 3"]);
+
+    let shuffled = |world: &World| {
+        let mut rows = inserts(world);
+        if world.first_serial > 1 {
+            rows.reverse();
+        }
+        rows
+    };
+    assert_held(&Model::new("key = ['n']\nordered = true", shuffled).judge(&REORDERS_3));
+}

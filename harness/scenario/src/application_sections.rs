@@ -170,7 +170,8 @@ pub struct OutputTable {
     pub guarantee: Claims,
     /// Whether the guarantee also covers the inputs that had to be sent again.
     pub end_to_end: bool,
-    /// Whether rows that depend on the order of the inputs must also match the reference run.
+    /// Whether the order of the rows, and values that depend on the order of the inputs, must also
+    /// match the reference run.
     pub ordered: bool,
     /// Whether an input with an unknown outcome may take effect here and not in the other outputs, as
     /// in a log of attempts. Its generated values need not match theirs either.

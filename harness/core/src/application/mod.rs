@@ -143,7 +143,8 @@ pub struct Output {
     pub claims: Claims,
     /// Whether the guarantee also covers the inputs that a client had to send again.
     pub is_end_to_end: bool,
-    /// Whether rows that depend on the order of the inputs must also match the reference run.
+    /// Whether the order of the rows, and values that depend on the order of the inputs, must also
+    /// match the reference run.
     pub is_ordered: bool,
     /// Whether a doubtful input may have taken effect more or less often here than in other outputs.
     pub is_independent: bool,

@@ -19,6 +19,8 @@ pub struct Comparison<'a> {
     pub is_pending: bool,
     /// Whether the run has the same clock as the reference runs: a virtual one that no fault has set.
     pub has_same_clock: bool,
+    /// Whether a role has several nodes.
+    pub has_parallel_nodes: bool,
     /// The messages that the reference runs send last.
     pub late: &'a [usize],
 }

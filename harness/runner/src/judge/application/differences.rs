@@ -65,6 +65,8 @@ pub struct Differences {
     pub unexpected: Vec<Row>,
     /// The rows whose generated values are not linked as they should be. They count as wrong.
     pub links: Vec<BrokenLink>,
+    /// The first row that comes too early in an output that must keep its order. It counts as wrong.
+    pub misplaced: Option<String>,
     /// The rows that the output has.
     pub delivered: u64,
 }
@@ -152,7 +154,11 @@ impl Differences {
     }
 
     fn other_values(&self) -> usize {
-        self.wrong.len() + self.unexpected.len() + self.links.len()
+        self.wrong_rows() + self.unexpected.len()
+    }
+
+    fn wrong_rows(&self) -> usize {
+        self.wrong.len() + self.links.len() + usize::from(self.misplaced.is_some())
     }
 
     /// The part that stands if work is pending. A row that is missing or has another value may still
@@ -173,7 +179,7 @@ impl Differences {
             unique,
             lost,
             duplicates,
-            wrong: (self.wrong.len() + self.links.len()) as u64,
+            wrong: self.wrong_rows() as u64,
             unexpected,
             ..Counts::default()
         }

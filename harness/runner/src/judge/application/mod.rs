@@ -9,6 +9,7 @@
 //! | What is compared of one run? | `state` |
 //! | Does an output have the rows that the scenario states? | `stated` |
 //! | Which rows are lost, duplicated or wrong? | `differences` |
+//! | Do they come in the right order? | `row_order` |
 //! | Which rows must share a generated value? | `links` |
 //! | Which inputs may have taken effect, and how often? | `copies` |
 //! | Does one run without faults explain all outputs? | `explanation` |
@@ -38,6 +39,7 @@ mod output;
 mod procedure;
 mod references;
 mod row_numbers;
+mod row_order;
 mod shape;
 mod state;
 mod stated;
@@ -100,6 +102,7 @@ pub fn record(judged: &ApplicationRun, id: RunId) -> Record {
                 references,
                 is_pending,
                 has_same_clock,
+                has_parallel_nodes: spec.roles.iter().any(|role| role.count > 1),
                 late: &[],
             };
             let (outputs, mut doubts) = judge_outputs(&comparison, &faults, &mut section);

@@ -5,6 +5,7 @@
 //!    repeated.
 //! 3. The trial with the fewest violations is taken for the run without faults.
 //! 4. A difference that something else than the fault could make is [excused](super::excuses).
+//! 5. Right rows must also come [in their order](super::row_order), if the scenario asks for that.
 //!
 //! A reference run is made only if a difference is left, so a run that holds costs none.
 
@@ -17,7 +18,7 @@ use super::references::final_rows;
 use super::shape::Shape;
 use super::state::State;
 use super::stated;
-use super::{causes, discovery};
+use super::{causes, discovery, row_order};
 use crate::plan::application::Variation;
 use aftermath_core::application::{Application, View};
 use std::borrow::Cow;
@@ -62,7 +63,9 @@ impl Comparison<'_> {
             }
         })?;
         excuses.apply(&mut outputs, &chosen.state)?;
+        let right = self.with_copies(&chosen.copies)?;
         for (number, compared) in group.iter().zip(&mut outputs) {
+            row_order::check(self, *number, &right, compared);
             if self.outputs()[*number].is_discovered {
                 discovery::excuse(&self.outputs()[*number], compared);
             }
