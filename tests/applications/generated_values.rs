@@ -204,6 +204,14 @@ fn row_numbers_are_linked_by_their_names() {
     assert_broken(&model.judge_changed(&ALL, set(0, "order_id", Some("0"))), [0, 0, 1, 0]);
 }
 
+#[test]
+fn a_row_number_may_end_a_text() {
+    let tickets: Rows = |world| with(world, "key", |place, _| format!("ticket:{}", place + 1));
+    let model = Model::new("key = ['n']", tickets);
+    assert_held(&model.judge_changed(&ALL, set(0, "key", Some("ticket:7"))));
+    assert_broken(&model.judge_changed(&ALL, set(0, "key", Some("ticket:2"))), [0, 0, 1, 0]);
+}
+
 fn list_of(inputs: &[Applied], with_times: bool) -> Row {
     let element = |input: &Applied| {
         let at = if with_times { time(input) } else { "null".to_string() };

@@ -53,12 +53,12 @@ impl Numbering<'_> {
     }
 }
 
-/// Whether a column has consecutive integers in the order in which its rows arrived. Larger steps
+/// Whether a column ends in consecutive integers in the order in which its rows arrived. Larger steps
 /// are those of a running total.
 fn counts_up(log: &OutputLog, column: &str) -> bool {
     let mut all = Vec::new();
     for change in &log.changes {
-        let numbers = change.rows.iter().map(|row| row.get(column)?.parse::<i64>().ok());
+        let numbers = change.rows.iter().map(|row| last_number(row.get(column)?));
         let Some(mut numbers) = numbers.collect::<Option<Vec<i64>>>() else { return false };
         numbers.sort_unstable();
         all.extend(numbers);
@@ -67,4 +67,11 @@ fn counts_up(log: &OutputLog, column: &str) -> bool {
     let mut seen = BTreeSet::new();
     all.retain(|number| seen.insert(*number));
     log.changes.len() > 1 && all.windows(2).all(|pair| pair[0].checked_add(1) == Some(pair[1]))
+}
+
+/// The number at the end of a cell such as `7` or `ticket:7`.
+fn last_number(cell: &str) -> Option<i64> {
+    let prefix = cell.trim_end_matches(|c: char| c.is_ascii_digit());
+    let is_fraction = prefix.ends_with('.');
+    cell[prefix.len()..].parse().ok().filter(|_| !is_fraction)
 }
