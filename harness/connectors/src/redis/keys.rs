@@ -29,7 +29,7 @@ fn all_keys(connection: &mut Connection) -> Result<Vec<Key>, SendError> {
 }
 
 /// The rows of the keys that match a pattern. Each has the columns `key` and `value`, and that of a
-/// hash or a sorted set also `field` or `score`.
+/// hash or a sorted set also `field` or `score`. A key with a time to live has `expires`.
 pub fn read(connection: &mut Connection, wanted: &str) -> Result<Vec<Row>, SendError> {
     let mut rows = Vec::new();
     for key in all_keys(connection)?.iter().filter(|key| pattern::matches(wanted, &key.name)) {
@@ -48,8 +48,13 @@ fn rows_of(connection: &mut Connection, key: &Key) -> Result<Vec<Row>, SendError
         "zset" => (&[b"ZRANGE", name, b"0", b"-1", b"WITHSCORES"], &["value", "score"]),
         _ => return Ok(Vec::new()),
     };
+    // The time that is left changes with each poll, so only whether there is one can be compared.
+    let expires = call(connection, command(&[b"PTTL", name]))?.count().is_some();
     let row_of = |cells: &[Reply]| {
         let mut row = Row::from([("key".to_string(), key.name.clone())]);
+        if expires {
+            row.insert("expires".to_string(), "true".to_string());
+        }
         for (column, cell) in columns.iter().zip(cells) {
             rows::add_cell(&mut row, column, cell.text());
         }

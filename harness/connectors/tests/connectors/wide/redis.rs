@@ -9,6 +9,7 @@ use aftermath_core::servers::Protocol;
 fn check(name: &str) {
     let mut running = Running::start(name, Protocol::Redis, "bind");
     check_inputs_and_outputs(&mut running);
+    check_keys(&mut running);
     check_quoting(&running);
     check_holdings(&running);
 }
@@ -54,6 +55,15 @@ fn check_inputs_and_outputs(running: &mut Running) {
     let outcome = connector.send(&Destination::Channel(list("l")), &message("x"));
     assert!(matches!(outcome, Err(SendError::NotDelivered(_))), "{outcome:?}");
     running.set_up("CONFIG SET maxmemory 0\nFLUSHALL").unwrap();
+}
+
+fn check_keys(running: &mut Running) {
+    running.set_up("SET pass:1 ann EX 86400\nHSET pass:2 holder bob\nSET other 1").unwrap();
+    assert_eq!(
+        shown(&mut *running.connect(|_| {}), &Source::Keys("pass:*".to_string())),
+        "expires=true key=pass:1 value=ann | field=holder key=pass:2 value=bob"
+    );
+    running.set_up("FLUSHALL").unwrap();
 }
 
 fn check_quoting(running: &Running) {
