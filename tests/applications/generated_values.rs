@@ -81,6 +81,18 @@ fn the_rest_of_a_text_with_a_generated_part_is_compared() {
 }
 
 #[test]
+fn a_text_whose_words_have_no_fixed_order_must_have_all_of_them() {
+    let labels: Rows = |world| {
+        let text = if world.seed == 1 { "With egg, nuts." } else { "With nuts, egg." };
+        with(world, "text", |_, _| text.to_string())
+    };
+    let model = Model::new("key = ['n']", labels);
+    assert_held(&model.judge_changed(&ALL, set(0, "text", Some("With egg, nuts."))));
+    let record = model.judge_changed(&ALL, set(0, "text", Some("With egg.")));
+    assert_wrong(&record, "text is With egg instead of With egg nuts for n = 3");
+}
+
+#[test]
 fn a_pointer_must_name_its_own_row() {
     let shipments: Rows = |world| with_uuid(world, "order_id");
     let paths: Rows =

@@ -5,6 +5,7 @@
 //! | `2027-01-01T10:00:00Z` | `Ids` | `*` | none: a time is never linked |
 //! | `/orders/0f8fad5b-d9cb-469f-a165-70867728950e/ship` | `Ids` | `/orders/*/ship` | the UUID |
 //! | `INV-2027-0042` | `Numbers`, keeping the first | `INV-2027-*` | `42` |
+//! | `nuts, egg` | `Order` | `egg nuts` | none |
 //! | `x7Kp2` | `Whole` | `*` | `x7Kp2` |
 //! | `pending`, or an empty text | any | itself | none |
 
@@ -55,13 +56,15 @@ const TOKEN_LENGTH_MIN: usize = 16;
 /// The most letters of a unit after a number, as in `12ms`.
 const UNIT_LENGTH_MAX: usize = 2;
 
-/// The parts of a cell that are generated. Each mask hides more than the one before it.
+/// The parts of a cell that are generated. A later mask is used only if no earlier one fits.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum Mask {
     /// The times and the ids that can be recognised by their form.
     Ids,
     /// Those, and all numbers except the ones at these places, counted from 0.
     Numbers { kept: BTreeSet<usize> },
+    /// The times and the ids, and the order of the words.
+    Order,
     /// The whole cell, unless it is a placeholder.
     Whole,
 }
@@ -87,6 +90,7 @@ impl Mask {
         match self {
             Mask::Ids => mask_parts(cell, None),
             Mask::Numbers { kept } => mask_parts(cell, Some(kept)),
+            Mask::Order => with_sorted_words(mask_parts(cell, None)),
             Mask::Whole if PLACEHOLDERS.contains(&cell.to_lowercase().as_str()) => {
                 Masked { text: cell.to_string(), ..Masked::default() }
             }
@@ -95,6 +99,15 @@ impl Mask {
             }
         }
     }
+}
+
+/// The places of the hidden values mean nothing in a text without an order, so they are dropped.
+fn with_sorted_words(masked: Masked) -> Masked {
+    let is_separator = |c: char| c.is_whitespace() || ",;|&/+()[]{}\"'".contains(c);
+    let words = masked.text.split(is_separator).map(|word| word.trim_end_matches('.'));
+    let mut words: Vec<&str> = words.filter(|word| !word.is_empty()).collect();
+    words.sort_unstable();
+    Masked { text: words.join(" "), ..Masked::default() }
 }
 
 /// `kept_numbers` is `None` if all numbers are kept.

@@ -6,6 +6,7 @@
 //! | the same values in the same rows | compared as it is |
 //! | lists that differ, with equally many elements | unfolded into rows, whose columns follow these rules |
 //! | other times, ids or numbers, and is otherwise the same | compared under a mask that hides only those |
+//! | the same words in another order | compared by its words |
 //! | other values, but is NULL in the same rows | compared only for being NULL |
 //! | anything else | left out |
 
@@ -203,6 +204,9 @@ fn least_mask(tables: &[Vec<Row>], kept: &Columns, column: &str) -> Option<Mask>
         |mask: &Mask| agree_with(tables, kept, |row| Some(mask.apply(row.get(column)?).text));
     if fits(&Mask::Ids) {
         return Some(Mask::Ids);
+    }
+    if fits(&Mask::Order) {
+        return Some(Mask::Order);
     }
     // A sequence never gives 0, which therefore stands for no value. A duration may well be 0.
     let is_sequence = tables.iter().all(|table| {
