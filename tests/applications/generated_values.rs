@@ -167,6 +167,17 @@ fn two_columns_with_ids_of_their_own_must_not_share_one() {
 }
 
 #[test]
+fn two_rows_of_a_schedule_must_not_share_a_time() {
+    let slots: Rows = |world| {
+        with(world, "at", |place, _| (1_798_758_000 + world.seed + 600 * place).to_string())
+    };
+    let model = Model::new("key = ['n']", slots);
+    assert_held(&model.judge(&ALL));
+    let record = model.judge_changed(&ALL, set(0, "at", Some("1798758605")));
+    assert_wrong(&record, "at for n = 3 is the same as for n = 2");
+}
+
+#[test]
 fn a_time_may_be_a_julian_day() {
     let loans: Rows = |world| {
         with(world, "due", |_, input| format!("{:.8}", 2_461_427.5 + input.at_ms as f64 / 864e5))

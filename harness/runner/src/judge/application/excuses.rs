@@ -11,7 +11,7 @@
 use super::columns::{agree, columns_of};
 use super::comparison::{Compared, Comparison, may_be_by_order};
 use super::differences::{Differences, differing_columns, keyed, size};
-use super::links::moved_times;
+use super::links::{colliding_times, moved_times};
 use super::references::final_rows;
 use super::shape::Shape;
 use super::state::{Keyed, Slot, State};
@@ -173,7 +173,13 @@ impl Excuses<'_> {
             let [plain, other] = &states;
             let links = self.shape.links.iter().filter(|link| !link.is_kept(plain, other));
             let mut times = Vec::from_iter(&self.shape.steady_times);
-            times.retain(|slot| !moved_times(slot, other, plain).is_empty());
+            // Another order may hand out the times of a schedule to other rows, but none twice.
+            let collides = |slot, state| !colliding_times(slot, state, plain).is_empty();
+            let judged = self.shape.state_of(self.comparison.run);
+            times.retain(|slot| {
+                collides(slot, other)
+                    || (!collides(slot, &judged) && !moved_times(slot, other, plain).is_empty())
+            });
             let loose: BTreeSet<&Slot> = links.flat_map(|link| &link.slots).chain(times).collect();
             if let Some(first) = broken.iter().find(|it| loose.contains(&it.slot)) {
                 compared.doubt = Some(format!(

@@ -14,7 +14,7 @@
 
 use super::copies::Copies;
 use super::differences::{BrokenLink, Differences, size};
-use super::links::{joined_links, moved_times, outgrown_numbers};
+use super::links::{colliding_times, joined_links, moved_times, outgrown_numbers};
 use super::shape::Shape;
 use super::state::State;
 use aftermath_core::application::Output;
@@ -161,7 +161,11 @@ impl Search<'_> {
         }
         for slot in &self.shape.steady_times {
             if self.has_same_clock && has_right_rows(slot.output) {
-                broken.extend(moved_times(slot, self.observed, right));
+                let colliding = colliding_times(slot, self.observed, right);
+                if colliding.is_empty() {
+                    broken.extend(moved_times(slot, self.observed, right));
+                }
+                broken.extend(colliding);
             }
         }
         for slot in right.numbers.keys() {

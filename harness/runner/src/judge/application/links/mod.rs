@@ -17,7 +17,7 @@
 //! | `check` | finds those that a run has broken |
 //! | `apart` | finds those that a run has joined |
 //! | `sizes` | finds the numbers that have grown too much |
-//! | `times` | finds the times that a run has moved too far |
+//! | `times` | finds the times that a run has moved too far, or onto each other |
 
 mod apart;
 mod check;
@@ -26,7 +26,7 @@ mod times;
 
 pub use apart::joined_links;
 pub use sizes::outgrown_numbers;
-pub use times::moved_times;
+pub use times::{colliding_times, moved_times};
 
 use super::state::{Slot, State};
 use aftermath_core::application::lists::INHERITED;

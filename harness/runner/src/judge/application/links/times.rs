@@ -35,3 +35,30 @@ pub fn moved_times(slot: &Slot, observed: &State, right: &State) -> Vec<BrokenLi
     }
     moved
 }
+
+/// The rows that share a time in a slot that is a schedule: one whose times in the state `right` lie
+/// further apart than that run lasts, so that no delay brings two of them together.
+pub fn colliding_times(slot: &Slot, observed: &State, right: &State) -> Vec<BrokenLink> {
+    let expected = right.times.get(slot).into_iter().flatten();
+    let mut expected: Vec<i64> = expected.map(|(seconds, _)| *seconds).collect();
+    expected.sort_unstable();
+    let length_s = right.length_ns.div_ceil(SECOND);
+    if expected.len() < 2 || expected.windows(2).any(|pair| pair[0].abs_diff(pair[1]) <= length_s) {
+        return Vec::new();
+    }
+    let mut first_rows: BTreeMap<i64, &Row> = BTreeMap::new();
+    let mut colliding = Vec::new();
+    for (seconds, row) in observed.times.get(slot).into_iter().flatten() {
+        let first = *first_rows.entry(*seconds).or_insert(row);
+        if first != &**row {
+            let text = format!(
+                "{} for {} is the same as for {}",
+                wording::column(&slot.column),
+                wording::row(row),
+                wording::row(first)
+            );
+            colliding.push(BrokenLink { slot: slot.clone(), text });
+        }
+    }
+    colliding
+}
