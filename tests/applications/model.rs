@@ -82,7 +82,12 @@ impl Model {
         let mut text =
             format!("{SCENARIO}[inputs.orders]\ncommand = 'send'\ncount = 6\n{input_keys}\n");
         for (name, keys, _) in outputs {
-            text += &format!("[outputs.{name}]\ncommand = 'read'\nevery = '50ms'\n{keys}\n");
+            let has_source = keys.contains("calls =") || keys.contains("files =");
+            let source = if has_source { "" } else { "command = 'read'" };
+            text += &format!("[outputs.{name}]\n{source}\nevery = '50ms'\n{keys}\n");
+        }
+        if text.contains("calls =") {
+            text += "[servers]\npartner = { use = 'http' }\n";
         }
         let registry = Registry::built_in().with_clusters(|_| Arc::new(Unused));
         let scenario = parse(&text, "test.toml", Path::new("."), &registry);

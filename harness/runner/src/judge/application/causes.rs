@@ -176,6 +176,13 @@ fn remedy(output: &Output, compared: &Compared) -> Option<String> {
     let (column, condition) = match (unset, changed, found.links.first()) {
         (Some(column), ..) => (column, "may stay empty"),
         (_, Some(column), _) => (column, "may change"),
+        (.., Some(link)) if output.key.contains(&link.slot.column) => {
+            return Some(format!(
+                "if {} in {name} may differ like this after a fault, write a `key` that comes from \
+                 the inputs",
+                link.slot.column
+            ));
+        }
         (.., Some(link)) => (&link.slot.column, "may differ like this"),
         _ => {
             return (found.unexpected.len() > found.lost.len()).then(|| {
