@@ -160,3 +160,25 @@ fn an_ordered_output_keeps_the_order_of_its_rows() {
     };
     assert_held(&Model::new("key = ['n']\nordered = true", shuffled).judge(&REORDERS_3));
 }
+
+#[test]
+fn a_row_may_move_to_a_new_file_but_not_to_that_of_other_rows() {
+    let dropped: Rows = |world| {
+        let mut rows = inserts(world);
+        for (row, input) in rows.iter_mut().zip(world.applied) {
+            row.insert("#file".to_string(), ["even/*", "odd/*"][input.n as usize % 2].to_string());
+        }
+        rows
+    };
+    let moved_to = |file: &'static str| {
+        move |run: &mut Recorded| {
+            run.application.outputs[0].rows[2].insert("#file".to_string(), file.to_string());
+        }
+    };
+    let model = Model::new("files = '*/*'", dropped);
+    assert_held(&model.judge_changed(&ALL, moved_to("recovered/*")));
+    let record = model.judge_changed(&ALL, moved_to("even/*"));
+    assert_eq!(record.reasons, ["1 row of rows was wrong: n = 3 is in even/* instead of odd/*"]);
+    let ignoring = Model::new("files = '*/*'\nignore = ['#file']", dropped);
+    assert_held(&ignoring.judge_changed(&ALL, moved_to("even/*")));
+}

@@ -6,6 +6,8 @@
 use crate::connector::{Connector, Context, cannot_show};
 use crate::delimited::{self, CSV_DELIMITERS};
 use crate::{pattern, rows};
+use aftermath_core::application::cells::FILE;
+use aftermath_core::application::masks::ANY;
 use aftermath_core::application::{Output, Row, Source};
 use std::collections::BTreeSet;
 use std::fs;
@@ -44,6 +46,20 @@ impl Files {
         Ok(found.into_iter().collect())
     }
 
+    /// The path of a file within its folder, without the words that may be numbers, times or ids.
+    fn kind_of_file(&self, path: &Path) -> String {
+        let of_nodes = self.nodes.iter().map(|node| self.context.nodes_folder.join(node));
+        let mut folders = of_nodes.chain([self.context.shared_folder.clone()]);
+        let relative = folders.find_map(|folder| path.strip_prefix(folder).ok()).unwrap_or(path);
+        let mut kind = String::new();
+        for piece in relative.to_string_lossy().split_inclusive(|c: char| !c.is_alphanumeric()) {
+            let word = piece.trim_end_matches(|c: char| !c.is_alphanumeric());
+            kind += if word.contains(|c: char| c.is_ascii_digit()) { ANY } else { word };
+            kind += &piece[word.len()..];
+        }
+        kind
+    }
+
     /// Says where the files of a pattern are looked for.
     pub fn place(&self, pattern: &str) -> String {
         if pattern.starts_with(SHARED_PREFIX) {
@@ -60,7 +76,14 @@ impl Connector for Files {
         };
         let mut rows = Vec::new();
         for path in self.matching(pattern)? {
-            let own = read_file(&path, &self.named).map_err(|error| unreadable(&path, error))?;
+            let mut own =
+                read_file(&path, &self.named).map_err(|error| unreadable(&path, error))?;
+            if pattern.contains('*') {
+                let file = self.kind_of_file(&path);
+                for row in &mut own {
+                    row.insert(FILE.to_string(), file.clone());
+                }
+            }
             rows.extend(own);
         }
         Ok(rows)

@@ -135,3 +135,14 @@ fn a_title_is_neither_a_row_nor_the_header() {
     assert_eq!(rows_of("a.csv", "# id,sum\n1,5\n"), "column_1=1 column_2=5");
     assert_eq!(rows_of("a.csv", "who\nann\nbob\n"), "who=ann | who=bob");
 }
+
+#[test]
+fn a_row_knows_its_file_apart_from_numbers() {
+    let folder = Folder::new();
+    folder.write("w1/out/acme/order-17.txt", "a\n");
+    folder.write("shared/out/7f3a/zoë.txt", "b\n");
+    for (pattern, file) in [("out/*/*", "out/acme/order-*.txt"), ("$RUN/**", "out/*/zoë.txt")] {
+        let source = Source::Files(pattern.to_string());
+        assert_eq!(folder.output(&["w1"], &source).read(&source).unwrap()[0]["#file"], file);
+    }
+}

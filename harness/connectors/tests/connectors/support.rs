@@ -1,6 +1,7 @@
 //! Temporary folders, inputs and outputs, and short ways to write rows and counts.
 
 use aftermath_connectors::{Connector, Context, for_input, for_output};
+use aftermath_core::application::cells::FILE;
 use aftermath_core::application::{Destination, Input, Message, Output, Row, Source};
 use std::collections::BTreeMap;
 use std::fs;
@@ -79,7 +80,8 @@ pub fn shown(connector: &mut dyn Connector, source: &Source) -> String {
 }
 
 pub fn cells(row: &Row) -> String {
-    let cells: Vec<String> = row.iter().map(|(name, text)| format!("{name}={text}")).collect();
+    let shown = row.iter().filter(|(name, _)| *name != FILE);
+    let cells: Vec<String> = shown.map(|(name, text)| format!("{name}={text}")).collect();
     cells.join(" ")
 }
 

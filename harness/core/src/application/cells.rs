@@ -25,6 +25,10 @@ pub const BESIDE: &str = "$";
 /// a program that stores the number from the reply is checked against it.
 pub const CALL_NUMBER: &str = "#call";
 
+/// The column of a row of `files` that has the path of its file, with `*` for each word that has a
+/// digit. It is not compared as a cell, but a row must not move to the file of other rows.
+pub const FILE: &str = "#file";
+
 /// The names that APIs give to the number of all rows, in small letters and without `_`.
 const COUNTS: &[&str] = &["count", "totalcount", "totalelements", "totalitems", "totalresults"];
 

@@ -1,6 +1,6 @@
 //! The rows of an output, and the part of them that is compared.
 
-use super::cells::{BESIDE, CALL_NUMBER, Row, is_beside};
+use super::cells::{BESIDE, CALL_NUMBER, FILE, Row, is_beside};
 use super::lists::{self, INHERITED, is_within};
 use super::masks::Mask;
 use super::{Compare, Output};
@@ -59,7 +59,7 @@ impl View {
     pub fn shows(&self, column: &str) -> bool {
         let own = column.trim_start_matches(INHERITED);
         let hides = |outer: &String| is_within(column, outer) || is_within(own, outer);
-        own != CALL_NUMBER && !self.left_out.iter().any(hides)
+        own != CALL_NUMBER && own != FILE && !self.left_out.iter().any(hides)
     }
 
     /// The rows that count, with all their cells: the last of each key, and the elements of lists.

@@ -4,7 +4,7 @@ use crate::judge::application::{ApplicationRun, Expectation, discovered_outputs,
 use crate::judge::history::HistoryRun;
 use crate::judge::record::RunId;
 use crate::plan::application::{Variation, reference};
-use aftermath_core::application::cells::CALL_NUMBER;
+use aftermath_core::application::cells::{CALL_NUMBER, FILE};
 use aftermath_core::application::{Application, Row};
 use aftermath_core::cluster::ClusterSpec;
 use aftermath_core::hosts::RunError;
@@ -127,6 +127,7 @@ fn add_row_files(application: &Application, run: &mut Recorded, plain: &Recorded
 fn json_lines(rows: &[Row]) -> Vec<u8> {
     let lines = rows.iter().cloned().map(|mut row| {
         row.remove(CALL_NUMBER);
+        row.remove(FILE);
         serde_json::to_string(&row).expect("a row is text") + "\n"
     });
     lines.collect::<String>().into_bytes()

@@ -162,11 +162,8 @@ fn remedy(output: &Output, compared: &Compared) -> Option<String> {
     let found = &compared.differences;
     let name = &output.name;
     let view = &compared.view;
-    if found.misplaced.is_some() {
-        return Some(format!(
-            "if the order of the rows of {name} does not matter, sort them when it is read, or \
-             remove `ordered = true`"
-        ));
+    if let Some(misplaced) = &found.misplaced {
+        return Some(misplaced.remedy.clone());
     }
     let unset = found.wrong.iter().find_map(|wrong| wrong.unset_column(view));
     let mut differing =

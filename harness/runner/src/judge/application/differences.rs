@@ -55,6 +55,14 @@ pub struct BrokenLink {
     pub text: String,
 }
 
+/// A row that comes too early, or is in the wrong file.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Misplaced {
+    pub text: String,
+    /// What to write if its place does not matter.
+    pub remedy: String,
+}
+
 /// The keys that differ. A key is listed once for each row that it lacks or has too many.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Differences {
@@ -65,8 +73,8 @@ pub struct Differences {
     pub unexpected: Vec<Row>,
     /// The rows whose generated values are not linked as they should be. They count as wrong.
     pub links: Vec<BrokenLink>,
-    /// The first row that comes too early in an output that must keep its order. It counts as wrong.
-    pub misplaced: Option<String>,
+    /// The first row that is right, but in the wrong place. It counts as wrong.
+    pub misplaced: Option<Misplaced>,
     /// The rows that the output has.
     pub delivered: u64,
 }

@@ -9,7 +9,7 @@
 //! | What is compared of one run? | `state` |
 //! | Does an output have the rows that the scenario states? | `stated` |
 //! | Which rows are lost, duplicated or wrong? | `differences` |
-//! | Do they come in the right order? | `row_order` |
+//! | Do they come in the right order, and in the right files? | `row_order` and `row_files` |
 //! | Which rows must share a generated value? | `links` |
 //! | Which inputs may have taken effect, and how often? | `copies` |
 //! | Does one run without faults explain all outputs? | `explanation` |
@@ -38,6 +38,7 @@ mod mentions;
 mod output;
 mod procedure;
 mod references;
+mod row_files;
 mod row_numbers;
 mod row_order;
 mod shape;

@@ -160,8 +160,12 @@ pub fn observed(counts: &Counts, claimed: &Guarantee) -> Guarantee {
 fn anomalies(name: &str, found: &Differences, claimed: &Guarantee) -> Vec<Anomaly> {
     let of_keys = |kind, keys: &[Row]| anomaly(name, kind, keys.iter().map(wording::row).collect());
     let links = found.links.iter().map(|link| link.text.clone());
-    let wrong =
-        found.wrong.iter().map(wording::wrong_row).chain(links).chain(found.misplaced.clone());
+    let wrong = found
+        .wrong
+        .iter()
+        .map(wording::wrong_row)
+        .chain(links)
+        .chain(found.misplaced.iter().map(|row| row.text.clone()));
     let all = [
         of_keys(kind::LOST, &found.lost).map(|lost| Anomaly { allowed: claimed.gap, ..lost }),
         of_keys(kind::DUPLICATED, &found.duplicates)

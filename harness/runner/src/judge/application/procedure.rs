@@ -5,7 +5,7 @@
 //!    repeated.
 //! 3. The trial with the fewest violations is taken for the run without faults.
 //! 4. A difference that something else than the fault could make is [excused](super::excuses).
-//! 5. Right rows must also come [in their order](super::row_order), if the scenario asks for that.
+//! 5. Right rows must also be [in their order](super::row_order) and [in their files](super::row_files).
 //!
 //! A reference run is made only if a difference is left, so a run that holds costs none.
 
@@ -18,7 +18,7 @@ use super::references::final_rows;
 use super::shape::Shape;
 use super::state::State;
 use super::stated;
-use super::{causes, discovery, row_order};
+use super::{causes, discovery, row_files, row_order};
 use crate::plan::application::Variation;
 use aftermath_core::application::{Application, View};
 use std::borrow::Cow;
@@ -66,6 +66,7 @@ impl Comparison<'_> {
         let right = self.with_copies(&chosen.copies)?;
         for (number, compared) in group.iter().zip(&mut outputs) {
             row_order::check(self, *number, &right, compared);
+            row_files::check(self, *number, compared);
             if self.outputs()[*number].is_discovered {
                 discovery::excuse(&self.outputs()[*number], compared);
             }

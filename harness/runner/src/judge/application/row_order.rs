@@ -9,6 +9,7 @@
 //! That order counts only if the runs without faults agree on it, also the one with a backlog.
 
 use super::comparison::{Compared, Comparison};
+use super::differences::Misplaced;
 use super::references::final_rows;
 use super::wording;
 use crate::plan::application::Variation;
@@ -39,7 +40,12 @@ pub fn check(comparison: &Comparison, number: usize, right: &Recorded, compared:
     let backlog = || (comparison.references)(&Variation::Backlog);
     if agrees(&comparison.expectation.shifted) && backlog().ok().is_none_or(|run| agrees(&run)) {
         let text = format!("{} comes before {}", wording::row(&early), wording::row(&late));
-        compared.differences.misplaced = Some(text);
+        let remedy = format!(
+            "if the order of the rows of {} does not matter, sort them when it is read, or remove \
+             `ordered = true`",
+            output.name
+        );
+        compared.differences.misplaced = Some(Misplaced { text, remedy });
     }
 }
 
