@@ -182,3 +182,19 @@ fn a_row_may_move_to_a_new_file_but_not_to_that_of_other_rows() {
     let ignoring = Model::new("files = '*/*'\nignore = ['#file']", dropped);
     assert_held(&ignoring.judge_changed(&ALL, moved_to("even/*")));
 }
+
+#[test]
+fn an_input_that_a_crash_has_put_at_the_back_is_no_bug_although_the_reverse_order_agrees() {
+    // The third input to arrive wins. In reverse, the same input wins as in the usual order.
+    let winners: Rows = |world| {
+        let order: Vec<u64> = world.applied.iter().map(|input| input.n).collect();
+        let winner = if order.first() == Some(&1) { order.get(2).copied() } else { Some(3) };
+        order.iter().map(|n| row([("n", *n), ("won", u64::from(Some(*n) == winner))])).collect()
+    };
+    let model = Model::new("key = ['n']", winners);
+    assert_inconclusive(&model.judge(&REORDERS_3), "`ordered = true`");
+    let both_win = |run: &mut Recorded| {
+        run.application.outputs[0].rows[3].insert("won".to_string(), "1".to_string());
+    };
+    assert_broken(&model.judge_changed(&ALL, both_win), [0, 0, 1, 0]);
+}

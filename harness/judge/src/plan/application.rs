@@ -46,6 +46,9 @@ pub enum Variation {
     Copies(Vec<u32>),
     /// The same, with these messages after all others.
     Late(Vec<u32>, Vec<usize>),
+    /// The same copies, with this message last before the probe, as if a crash had put it back into
+    /// its queue.
+    Requeued(Vec<u32>, usize),
     /// The run lasts this long, ns, which shows what the passing of time alone changes.
     Longer(Nanos),
 }
@@ -115,6 +118,10 @@ pub fn reference(
             set_copies(own, copies);
             own.late = own.sends.extract_if(.., |send| late.contains(&send.message)).collect();
         }
+        Variation::Requeued(copies, message) => {
+            requeue(&mut own.sends, *message);
+            set_copies(own, copies);
+        }
         Variation::Longer(length_ns) => own.min_length_ns = *length_ns,
     }
     plan
@@ -123,6 +130,15 @@ pub fn reference(
 fn set_copies(plan: &mut ApplicationPlan, copies: &[u32]) {
     for send in plan.sends.iter_mut().chain(&mut plan.probe) {
         send.copies = copies[send.message];
+    }
+}
+
+/// Moves a message to the end. The later ones each take the time of the one before them.
+fn requeue(sends: &mut [PlannedSend], message: usize) {
+    let Some(start) = sends.iter().position(|send| send.message == message) else { return };
+    for place in start..sends.len() - 1 {
+        sends[place].message = sends[place + 1].message;
+        sends[place + 1].message = message;
     }
 }
 

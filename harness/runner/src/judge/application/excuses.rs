@@ -4,13 +4,14 @@
 //! | the difference may come from | as shown by a run without faults that |
 //! |---|---|
 //! | the order of the inputs, which a crash may change | gets them in reverse |
+//! | an interrupted input that went to the back of its queue | gets that input last |
 //! | several inputs that are handled together | gets them all at once |
 //! | the id of a process within a generated text | has the same number in every row |
 //! | time alone | lasts as long as this run |
 
 use super::columns::{agree, columns_of};
 use super::comparison::{Compared, Comparison, may_be_by_order};
-use super::differences::{Differences, differing_columns, keyed, size};
+use super::differences::{Differences, WrongRow, differing_columns, keyed, size};
 use super::links::{colliding_times, moved_times};
 use super::references::final_rows;
 use super::shape::Shape;
@@ -25,6 +26,9 @@ use std::collections::{BTreeMap, BTreeSet};
 /// A run that outlasts the plain reference run by more than this is checked against a longer one,
 /// whose length is a multiple of this, so that runs can share it, ns.
 const LENGTH_STEP_NS: Nanos = 120 * SECOND;
+
+/// So many of the last inputs before a fault may have been interrupted by it.
+const INTERRUPTED_MAX: usize = 2;
 
 const BY_ORDER: &str = "differs from the run without faults, in rows that also change with the \
     order of the inputs; write `ordered = true` if the application must keep that order, and \
@@ -60,6 +64,44 @@ impl Excuses<'_> {
             self.excuse_time(number, compared)?;
         }
         Ok(())
+    }
+
+    /// Takes back all differences if rows have other values, and a run without faults has the same
+    /// state when an input from before the fault comes last. The reverse order may not show that: with
+    /// few inputs, it can give the usual rows by chance.
+    pub fn excuse_requeued(
+        &self,
+        outputs: &mut [Compared],
+        copies: &[u32],
+        explains: impl Fn(&State) -> bool,
+    ) {
+        let Comparison { application, run, references, .. } = self.comparison;
+        let has_other_values = |(number, compared): (&usize, &Compared)| {
+            let found = &compared.differences;
+            let is_set = |wrong: &WrongRow| wrong.unset_column(&compared.view).is_none();
+            !self.comparison.outputs()[*number].is_ordered
+                && (found.wrong.iter().any(is_set) || !found.unexpected.is_empty())
+        };
+        let Some(fault_ns) = run.faults.iter().filter_map(|fault| fault.at).min() else { return };
+        if !self.group.iter().zip(&*outputs).any(has_other_values) {
+            return;
+        }
+        // The last message is the probe, which comes after every fault.
+        let before = &application.messages[..application.messages.len() - 1];
+        let sent = before.partition_point(|message| message.due_ns <= fault_ns);
+        let mut interrupted = (0..sent).rev().take(INTERRUPTED_MAX);
+        let is_explained = interrupted.any(|message| {
+            references(&Variation::Requeued(copies.to_vec(), message))
+                .is_ok_and(|requeued| explains(&self.shape.state_of(&requeued)))
+        });
+        if is_explained {
+            for (number, compared) in self.group.iter().zip(outputs) {
+                let output = &self.comparison.outputs()[*number];
+                if !output.is_ordered && compared.differences.violations(output) > 0 {
+                    take_back_all(compared, BY_ORDER);
+                }
+            }
+        }
     }
 
     /// The differences of the group's outputs that no other order of the inputs could make.

@@ -63,6 +63,13 @@ impl Comparison<'_> {
             }
         })?;
         excuses.apply(&mut outputs, &chosen.state)?;
+        if !is_explained {
+            self.with_search(&shape, group, |search| {
+                let explains =
+                    |state: &State| self.violations(group, &search.differences(state)) == 0;
+                excuses.excuse_requeued(&mut outputs, &chosen.copies, explains);
+            });
+        }
         let right = self.with_copies(&chosen.copies)?;
         for (number, compared) in group.iter().zip(&mut outputs) {
             row_order::check(self, *number, &right, compared);
