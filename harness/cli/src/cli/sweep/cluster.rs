@@ -6,7 +6,7 @@ use crate::cli::exit::Exit;
 use crate::cli::folder::Folder;
 use crate::cli::output::{UsageError, check_real_runs, complain, screen, wrong};
 use crate::cli::progress;
-use crate::sweep::cluster::{ClusterSweep, Kind, Plan, Scope, Settings, Trial};
+use crate::sweep::cluster::{ClusterSweep, Kind, Plan, Scope, Settings, Trial, followed_periods};
 use aftermath_core::cluster::ClusterSpec;
 use aftermath_record::files::records_jsonl;
 use aftermath_record::record::{Record, Status};
@@ -281,6 +281,7 @@ fn settings(args: &SweepArgs, spec: &ClusterSpec) -> Result<Settings, String> {
             kinds,
             has_named_kinds: !is_default,
             every_point: args.every_point,
+            followed: spec.application.as_ref().map(followed_periods).unwrap_or_default(),
         },
         keeps_faults: args.keep_faults,
         down_ns: down_ns("--for", args.for_ns)?,

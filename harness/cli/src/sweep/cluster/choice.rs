@@ -11,6 +11,7 @@ use aftermath_runner::steps::{Steps, WAIT_NS};
 use aftermath_systems::protocol::Nanos;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
 
 /// If the messages of a step have more classes of sizes, the sizes come from the data and do not
 /// tell the paths of the program apart.
@@ -43,6 +44,8 @@ enum Circumstance<'a> {
     },
     /// Whether the next input is there without a wait.
     Backlog(bool),
+    /// A later input refers to the one that is being handled.
+    Followed,
     /// The class of its size: two statements with one name usually differ in length.
     Size(u64),
 }
@@ -62,7 +65,8 @@ pub struct Chosen {
 }
 
 impl<'a> Circumstances<'a> {
-    pub fn of(steps: &'a Steps<'a>) -> Circumstances<'a> {
+    /// `followed` are the periods of the inputs that later ones refer to.
+    pub fn of(steps: &'a Steps<'a>, followed: &[Range<Nanos>]) -> Circumstances<'a> {
         let mut all = Circumstances { steps, of_point: vec![Vec::new(); steps.points.len()] };
         let mut by_node: BTreeMap<&str, Vec<usize>> = BTreeMap::new();
         for (index, point) in steps.points.iter().enumerate() {
@@ -77,6 +81,11 @@ impl<'a> Circumstances<'a> {
             all.add_paths(&own, &sizes, &mut paths);
             all.add_backlogs(&indices);
             all.add_positions(node, &indices);
+        }
+        for (point, circumstances) in steps.points.iter().zip(&mut all.of_point) {
+            if followed.iter().any(|period| period.contains(&point.at_ns)) {
+                circumstances.push(Circumstance::Followed);
+            }
         }
         all
     }

@@ -10,10 +10,12 @@
 //! | `recovery` | does the same for a second fault |
 //! | `survey` | finds the points at which a kind of fault can come |
 //! | `choice` | chooses the points of a step that stand for all of them |
+//! | `followed` | finds the inputs that later ones refer to |
 //! | `not_tried` | says what is left out |
 //! | `trial` | the types that these share |
 
 mod choice;
+mod followed;
 mod not_tried;
 mod plan;
 mod recovery;
@@ -45,6 +47,7 @@ use aftermath_scenario::config::{
 };
 use aftermath_scenario::{Heading, Secrets, write_service};
 use aftermath_systems::protocol::{Nanos, SECOND};
+pub use followed::followed_periods;
 pub use plan::Plan;
 use recovery::Recovery;
 use std::borrow::Cow;

@@ -35,7 +35,7 @@ impl<'a> Survey<'a> {
                 with_disk.insert(point.node.as_str());
             }
         }
-        let circumstances = Circumstances::of(steps);
+        let circumstances = Circumstances::of(steps, &scope.followed);
         Survey { steps, circumstances, nodes, unread: &points.unread, with_disk }
     }
 

@@ -4,6 +4,7 @@ use aftermath_core::points::Point;
 use aftermath_runner::steps::Step;
 use aftermath_systems::protocol::Nanos;
 use std::collections::BTreeSet;
+use std::ops::Range;
 
 /// A fault that a sweep can inject at a step.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -49,6 +50,8 @@ pub struct Scope {
     /// Whether the user has named the kinds. A power loss then also hits nodes that write no file.
     pub has_named_kinds: bool,
     pub every_point: bool,
+    /// The periods in which an application handles an input that a later one refers to.
+    pub followed: Vec<Range<Nanos>>,
 }
 
 impl Scope {
