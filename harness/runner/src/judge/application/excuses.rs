@@ -144,8 +144,8 @@ impl Excuses<'_> {
         let copies = |rows: &Keyed, key: &Row| rows.get(key).map_or(0, Vec::len);
         let moves = |key: &Row| copies(&plain, key) != copies(&reversed, key);
         found.wrong.retain(|wrong| {
-            !differing_columns(&wrong.observed, &wrong.expected).is_subset(&by_order)
-                && !(self.view(number).is_keyless(&wrong.expected) && moves(&wrong.expected))
+            let has_moved = self.view(number).is_keyless(&wrong.expected) && moves(&wrong.expected);
+            !has_moved && !differing_columns(&wrong.observed, &wrong.expected).is_subset(&by_order)
         });
         if plain.keys().chain(reversed.keys()).any(moves) {
             let mut replaced = std::mem::take(&mut found.unexpected).len();
