@@ -131,16 +131,16 @@ fn a_further_copy_may_have_a_fresh_id_but_no_dangling_pointer() {
 
 #[test]
 fn a_further_copy_of_a_message_must_keep_its_generated_key() {
-    let events: Rows = |world| with_uuid(world, "event");
+    let events: Rows = |world| with_uuid(world, "request_id");
     let repeat = |run: &mut Recorded| {
         let rows = &mut run.application.outputs[0].rows;
         rows.push(rows[2].clone());
     };
     let with_fresh_id = |run: &mut Recorded| {
         repeat(run);
-        set(0, "event", Some(&uuid(9, 9)))(run);
+        set(0, "request_id", Some(&uuid(9, 9)))(run);
     };
-    let keys = format!("key = ['event']\n{AT_LEAST_ONCE}");
+    let keys = format!("key = ['request_id']\n{AT_LEAST_ONCE}");
     assert_held(&Model::new(&keys, events).judge_changed(&ALL, with_fresh_id));
     let calls = Model::new(&format!("calls = 'POST /events'\n{keys}"), events);
     assert_held(&calls.judge_changed(&ALL, repeat));

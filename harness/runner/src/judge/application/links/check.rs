@@ -8,12 +8,12 @@
 //! | is in any other row | no |
 //! | is only in further copies, as the fresh id of a retry | yes, unless it is a message's key, or points at a missing row |
 
-use super::{Link, Occurrence, Profile, is_id, names_output};
+use super::{Link, Occurrence, Profile, identifies_message, is_id, names_output};
 use crate::judge::application::differences::BrokenLink;
 use crate::judge::application::state::{Slot, State};
 use crate::judge::application::wording;
 use aftermath_core::application::cells::CALL_NUMBER;
-use aftermath_core::application::{Output, Row, Source};
+use aftermath_core::application::{Output, Row};
 use aftermath_record::record::Guarantee;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -60,17 +60,9 @@ impl Check<'_> {
         let has = |owner: &Slot| profile.keys().any(|(slot, _)| *slot == owner);
         profile.keys().all(|(slot, _)| {
             self.claim(slot).duplicates
-                && !self.identifies_message(slot)
+                && !identifies_message(slot, self.outputs)
                 && self.target_of(slot).is_none_or(|owner| has(owner) || self.claim(owner).gap)
         })
-    }
-
-    /// Whether a slot is in the `key` of messages, by which their receiver drops a repeated one. In a
-    /// store, a further copy cannot but have a key of its own.
-    fn identifies_message(&self, slot: &Slot) -> bool {
-        let output = &self.outputs[slot.output];
-        matches!(output.source, Source::Calls(_) | Source::Channel(_))
-            && output.key.contains(&slot.column)
     }
 
     /// The slot whose rows a slot points at, as far as their names tell.
@@ -108,7 +100,7 @@ impl Check<'_> {
         let subject = self.subject(observed);
         let relation = match self.target_of(subject.0) {
             Some(owner) => format!("points at no right row of {}", self.outputs[owner.output].name),
-            None if self.identifies_message(subject.0) => {
+            None if identifies_message(subject.0, self.outputs) => {
                 "differs between the copies of that row, although it is its `key`".to_string()
             }
             None => "does not match the rows that it belongs to".to_string(),

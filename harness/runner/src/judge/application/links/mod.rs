@@ -30,7 +30,7 @@ pub use times::{colliding_times, moved_times};
 
 use super::state::{Slot, State};
 use aftermath_core::application::lists::INHERITED;
-use aftermath_core::application::{Output, Row, counted};
+use aftermath_core::application::{Output, Row, Source, counted};
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
@@ -132,7 +132,9 @@ impl Evidence<'_> {
     /// by chance, as a duration is.
     fn stays_unique(&self, slot: &Slot) -> bool {
         let is_number = |(value, _): &(String, Rc<Row>)| value.parse::<i64>().is_ok();
-        !self.states[0].values_in(slot).iter().all(is_number) && !is_of_attempt(&slot.column)
+        let is_random_id =
+            !self.states[0].values_in(slot).iter().all(is_number) && !is_of_attempt(&slot.column);
+        is_random_id || identifies_message(slot, self.outputs)
     }
 
     fn may_point_at(&self, slot: &Slot, owner: &Slot) -> bool {
@@ -152,6 +154,14 @@ impl Evidence<'_> {
                 .iter()
                 .all(|state| distinct_values(state, slot).is_subset(&distinct_values(state, owner)))
     }
+}
+
+/// Whether a slot is in the `key` of messages, by which their receiver drops a repeated one. The key
+/// of a table is no such slot, because a table gives each further copy a new key.
+fn identifies_message(slot: &Slot, outputs: &[Output]) -> bool {
+    let output = &outputs[slot.output];
+    matches!(output.source, Source::Calls(_) | Source::Channel(_))
+        && output.key.contains(&slot.column)
 }
 
 fn distinct_values<'a>(state: &'a State, slot: &Slot) -> BTreeSet<&'a String> {
