@@ -52,6 +52,8 @@ impl WrongRow {
 pub struct BrokenLink {
     /// The place of the value that is blamed.
     pub slot: Slot,
+    /// Whether it is a time or a size that is off, and no id.
+    pub is_measure: bool,
     pub text: String,
 }
 

@@ -168,7 +168,7 @@ impl Comparison<'_> {
             let violates = |found: &Differences| found.violations(&self.outputs()[*output]) > 0;
             // A resend may repeat rows. One that only breaks a link has spoilt the first copy.
             let is_spoilt = strict.links.len() == strict.count()
-                && strict.links.iter().any(|link| !search.shape.steady_times.contains(&link.slot));
+                && strict.links.iter().any(|link| !link.is_measure);
             let is_strict = is_spoilt
                 || (self.is_end_to_end(*output) && (violates(&strict) || !violates(lenient)));
             let by_resends = strict.count().saturating_sub(lenient.count()) as u64;

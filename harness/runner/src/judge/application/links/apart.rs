@@ -38,7 +38,7 @@ pub fn joined_links(
                 wording::column(&first.slot.column),
                 outputs[first.slot.output].name
             );
-            joined.push(BrokenLink { slot: other.slot.clone(), text });
+            joined.push(BrokenLink { slot: other.slot.clone(), is_measure: false, text });
         }
     }
     joined

@@ -111,7 +111,7 @@ impl Check<'_> {
     fn broken(&self, subject: Occurrence, relation: &str) -> BrokenLink {
         let column = wording::column(&subject.0.column);
         let text = format!("{column} for {} {relation}", rest_of(&subject));
-        BrokenLink { slot: subject.0.clone(), text }
+        BrokenLink { slot: subject.0.clone(), is_measure: false, text }
     }
 
     /// "id in orders for ref = orders-2".

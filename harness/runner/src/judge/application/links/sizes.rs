@@ -22,7 +22,7 @@ pub fn outgrown_numbers(slot: &Slot, observed: &State, right: &State) -> Vec<Bro
                 wording::column(&slot.column),
                 wording::row(row)
             );
-            outgrown.push(BrokenLink { slot: slot.clone(), text });
+            outgrown.push(BrokenLink { slot: slot.clone(), is_measure: true, text });
         }
     }
     outgrown

@@ -30,7 +30,7 @@ pub fn moved_times(slot: &Slot, observed: &State, right: &State) -> Vec<BrokenLi
                 wording::span(distance_s.unsigned_abs()),
                 if distance_s > 0 { "late" } else { "early" }
             );
-            moved.push(BrokenLink { slot: slot.clone(), text });
+            moved.push(BrokenLink { slot: slot.clone(), is_measure: true, text });
         }
     }
     moved
@@ -57,7 +57,7 @@ pub fn colliding_times(slot: &Slot, observed: &State, right: &State) -> Vec<Brok
                 wording::row(row),
                 wording::row(first)
             );
-            colliding.push(BrokenLink { slot: slot.clone(), text });
+            colliding.push(BrokenLink { slot: slot.clone(), is_measure: true, text });
         }
     }
     colliding
