@@ -214,6 +214,11 @@ fn a_duration_may_grow_to_the_length_of_the_run_but_not_to_the_time_since_1970()
     assert_held(&model.judge_changed(&ALL, set(0, "seconds", Some("130.5"))));
     let record = model.judge_changed(&ALL, set(0, "seconds", Some("1798758001.25")));
     assert_wrong(&record, "seconds for n = 3 is 1798758001, and at most 0.03 without faults");
+
+    let long: Rows =
+        |world| with(world, "seconds", |place, _| (90 + world.seed + place).to_string());
+    let record = Model::new("", long).judge_changed(&ALL, set(0, "seconds", Some("1798758001")));
+    assert_broken(&record, [0, 0, 1, 0]);
 }
 
 #[test]

@@ -58,7 +58,11 @@ impl State {
                             .or_default()
                             .push((seconds, Rc::clone(&shown)));
                     }
-                    if let (Mask::Numbers { .. }, Ok(number)) = (mask, cell.parse()) {
+                    let is_decimal = !cell.contains(char::is_alphabetic);
+                    if *mask != Mask::Ids
+                        && is_decimal
+                        && let Ok(number) = cell.parse()
+                    {
                         state.numbers.entry(slot(0)).or_default().push((number, Rc::clone(&shown)));
                     }
                 }

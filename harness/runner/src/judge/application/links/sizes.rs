@@ -5,6 +5,10 @@
 use crate::judge::application::differences::BrokenLink;
 use crate::judge::application::state::{Slot, State};
 use crate::judge::application::wording;
+use aftermath_core::application::masks::Mask;
+
+/// A number that reads as a Unix time of today may be only so many times larger than the usual ones.
+const UNIX_TIME_FACTOR: f64 = 100_000.0;
 
 /// The shortest duration that a program is taken to measure, ns.
 const DURATION_MIN_NS: f64 = 1_000.0;
@@ -16,7 +20,10 @@ pub fn outgrown_numbers(slot: &Slot, observed: &State, right: &State) -> Vec<Bro
     let allowed = largest * observed.length_ns as f64 / DURATION_MIN_NS;
     let mut outgrown = Vec::new();
     for (number, row) in observed.numbers.get(slot).into_iter().flatten() {
-        if largest > 0.0 && number.abs() > allowed {
+        let is_unix_time = !Mask::Ids.apply(&format!("{:.0}", number.abs())).times.is_empty();
+        let is_too_large =
+            number.abs() > allowed || (is_unix_time && number.abs() > UNIX_TIME_FACTOR * largest);
+        if largest > 0.0 && is_too_large {
             let text = format!(
                 "{} for {} is {number:.0}, and at most {largest} without faults",
                 wording::column(&slot.column),
