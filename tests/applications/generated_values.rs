@@ -193,6 +193,19 @@ fn two_rows_of_a_schedule_must_not_share_a_time() {
     assert_held(&model.judge(&ALL));
     let record = model.judge_changed(&ALL, set(0, "at", Some("1798758605")));
     assert_wrong(&record, "at for n = 3 is the same as for n = 2");
+    let after_ten_minutes = |run: &mut Recorded| {
+        run.length_ns = 600_000_000_000;
+        set(0, "at", Some("1798758605"))(run);
+    };
+    assert_held(&model.judge_changed(&ALL, after_ten_minutes));
+}
+
+#[test]
+fn a_time_with_jitter_is_only_checked_for_being_set() {
+    let jittered: Rows =
+        |world| with(world, "at", |_, _| (1_798_758_000 + 900 * world.seed.min(1)).to_string());
+    let model = Model::new("key = ['n']", jittered);
+    assert_held(&model.judge_changed(&ALL, set(0, "at", Some("1798761500"))));
 }
 
 #[test]

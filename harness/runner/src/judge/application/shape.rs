@@ -61,7 +61,7 @@ impl Shape {
         let states = &self.runs.each_ref().map(|run| self.state_of(run));
         let evidence = Evidence { outputs, states, row_numbers: &self.row_numbers };
         self.links = evidence.links();
-        let is_steady = |slot: &&Slot| links::moved_times(slot, &states[1], &states[0]).is_empty();
+        let is_steady = |slot: &&Slot| links::is_steady(slot, &states[1], &states[0]);
         self.steady_times = states[0].times.keys().filter(is_steady).cloned().collect();
         self
     }

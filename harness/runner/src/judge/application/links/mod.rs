@@ -26,7 +26,7 @@ mod times;
 
 pub use apart::joined_links;
 pub use sizes::outgrown_numbers;
-pub use times::{colliding_times, moved_times};
+pub use times::{colliding_times, is_steady, moved_times};
 
 use super::state::{Slot, State};
 use aftermath_core::application::lists::INHERITED;
