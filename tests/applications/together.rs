@@ -151,6 +151,10 @@ fn an_ordered_output_keeps_the_order_of_its_rows() {
     assert_broken(&record, [0, 0, 1, 0]);
     assert_eq!(record.reasons, ["1 row of rows was wrong: n = 4 comes before n = 3"]);
 
+    let switches: Rows = |world| world.applied.iter().map(|it| row([("on", it.n % 2)])).collect();
+    assert_broken(&Model::new("ordered = true", switches).judge(&REORDERS_3), [0, 0, 1, 0]);
+    assert_held(&Model::new("files = 'out/*'\nordered = true", inserts).judge(&REORDERS_3));
+
     let shuffled = |world: &World| {
         let mut rows = inserts(world);
         if world.first_serial > 1 {

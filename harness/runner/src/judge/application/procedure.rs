@@ -73,7 +73,7 @@ impl Comparison<'_> {
         let right = self.with_copies(&chosen.copies)?;
         for (number, compared) in group.iter().zip(&mut outputs) {
             row_order::check(self, *number, &right, compared);
-            row_files::check(self, *number, compared);
+            row_files::check(self, *number, &right, compared);
             if self.outputs()[*number].is_discovered {
                 discovery::excuse(&self.outputs()[*number], compared);
             }

@@ -1,8 +1,8 @@
 //! Checks that each row of an output of `files` is in the right one of them.
 //!
-//! A restart may well start a file with a new name. So a row is misplaced only in a file that has
-//! other rows without faults, as the folder of another supplier does, and only if the runs without
-//! faults agree on the files of all rows, also the one with the inputs in reverse.
+//! A restart may well start a file with a new name. So a row is misplaced only in a file that a run
+//! without faults uses for other rows, such as the folder of another supplier. Those runs must also
+//! agree on the file of each row, the one with the inputs in reverse included.
 
 use super::comparison::{Compared, Comparison};
 use super::differences::Misplaced;
@@ -17,15 +17,16 @@ use std::collections::{BTreeMap, BTreeSet};
 /// The files of each key.
 type Files = BTreeMap<Row, BTreeSet<String>>;
 
-/// Enters the first row that is in a wrong file, if the rows of an output are otherwise right.
-pub fn check(comparison: &Comparison, number: usize, compared: &mut Compared) {
+/// Enters the first row that is in a wrong file, if the rows of an output are otherwise right. `right`
+/// is the run without faults that has explained them.
+pub fn check(comparison: &Comparison, number: usize, right: &Recorded, compared: &mut Compared) {
     let output = &comparison.outputs()[number];
     if compared.view.left_out.contains(FILE) || compared.differences.violations(output) > 0 {
         return;
     }
     let files_of = |run: &Recorded| files(&compared.view, final_rows(run, number));
+    let Some(text) = first_misplaced(&files_of(comparison.run), &files_of(right)) else { return };
     let plain = files_of(&comparison.expectation.plain);
-    let Some(text) = first_misplaced(&files_of(comparison.run), &plain) else { return };
     let reversed = || (comparison.references)(&Variation::Reversed);
     if files_of(&comparison.expectation.shifted) == plain
         && reversed().ok().is_none_or(|run| files_of(&run) == plain)

@@ -3,7 +3,7 @@
 //! | the output is | its rows have an order |
 //! |---|---|
 //! | an HTTP response | yes: the application has chosen it |
-//! | a topic, keys of Redis, or a query without `ORDER BY` | no |
+//! | a topic, keys of Redis, several files, or a query without `ORDER BY` | no |
 //! | anything else | if no role has several nodes, which would overtake each other |
 //!
 //! That order counts only if the runs without faults agree on it, also the one with a backlog.
@@ -31,7 +31,8 @@ pub fn check(comparison: &Comparison, number: usize, right: &Recorded, compared:
     {
         return;
     }
-    let order_of = |run: &Recorded| keys_in_order(view, final_rows(run, number));
+    let counts_copies = compared.differences.count() == 0;
+    let order_of = |run: &Recorded| keys_in_order(view, final_rows(run, number), counts_copies);
     let Some((early, late)) = overtaking(&order_of(comparison.run), &order_of(right)) else {
         return;
     };
@@ -53,6 +54,7 @@ fn has_order(source: &Source, has_parallel_nodes: bool) -> bool {
     match source {
         Source::Http { .. } => true,
         Source::Channel(Channel::Topic(_)) | Source::Keys(_) => false,
+        Source::Files(pattern) if pattern.contains('*') => false,
         Source::Sql(query) | Source::Sqlite { query, .. } => {
             let words = wording::words_in(query);
             !has_parallel_nodes && words.windows(2).any(|pair| pair == ["order", "by"])
@@ -63,12 +65,13 @@ fn has_order(source: &Source, has_parallel_nodes: bool) -> bool {
     }
 }
 
-/// The keys in the order of their first rows.
-fn keys_in_order(view: &View, rows: &[Row]) -> Vec<Row> {
+/// The keys of the rows in their order. If rows were lost or repeated, equal ones cannot be told apart,
+/// and only the first of them counts.
+fn keys_in_order(view: &View, rows: &[Row], counts_copies: bool) -> Vec<Row> {
     let mut seen = BTreeSet::new();
     let rows = view.reduce(rows);
     let keys = rows.iter().filter(|row| !is_beside(row)).map(|row| view.key_of(row));
-    keys.filter(|key| seen.insert(key.clone())).collect()
+    keys.filter(|key| counts_copies || seen.insert(key.clone())).collect()
 }
 
 /// The first key that comes too early, with the one that it has overtaken. Only the keys that both
