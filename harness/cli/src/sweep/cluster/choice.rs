@@ -65,7 +65,7 @@ pub struct Chosen {
 }
 
 impl<'a> Circumstances<'a> {
-    /// `followed` are the periods of the inputs that later ones refer to.
+    /// `followed` are the periods of the inputs that later ones refer to, in their order.
     pub fn of(steps: &'a Steps<'a>, followed: &[Range<Nanos>]) -> Circumstances<'a> {
         let mut all = Circumstances { steps, of_point: vec![Vec::new(); steps.points.len()] };
         let mut by_node: BTreeMap<&str, Vec<usize>> = BTreeMap::new();
@@ -83,7 +83,8 @@ impl<'a> Circumstances<'a> {
             all.add_positions(node, &indices);
         }
         for (point, circumstances) in steps.points.iter().zip(&mut all.of_point) {
-            if followed.iter().any(|period| period.contains(&point.at_ns)) {
+            let next = followed.partition_point(|period| period.end <= point.at_ns);
+            if followed.get(next).is_some_and(|period| period.contains(&point.at_ns)) {
                 circumstances.push(Circumstance::Followed);
             }
         }
@@ -169,8 +170,9 @@ impl<'a> Circumstances<'a> {
                 let round = calls.len().min(ROUNDS_MAX);
                 self.of_point[*index].push(Circumstance::Place(number, round));
             }
+            let synced = self.synced_writes(stretch);
             for (step, mut calls) in rounds {
-                calls.retain(|index| !self.is_synced_write(*index, stretch));
+                calls.retain(|index| !synced.contains(index));
                 series.entry((number, step)).or_default().push(calls);
             }
         }
@@ -179,18 +181,34 @@ impl<'a> Circumstances<'a> {
         }
     }
 
-    /// Whether a point writes to a file that is synced later in the stretch. That sync then marks the
-    /// end of the transaction. Without one, as in SQLite with `synchronous = NORMAL`, any write may.
-    fn is_synced_write(&self, index: usize, stretch: &[(usize, usize)]) -> bool {
-        let points = self.steps.points;
-        let Action::File(FileChange::Write, written) = &points[index].action else { return false };
-        stretch.iter().filter(|(other, _)| *other > index).any(|(other, _)| {
-            matches!(&points[*other].action, Action::File(FileChange::Sync, path) if path == written)
-        })
+    /// The writes of a stretch whose file is synced later in it. That sync marks the end of their
+    /// transaction. Without one, as in SQLite with `synchronous = NORMAL`, any write may be the end.
+    /// SQLite also syncs its log before it copies that to the database, which marks no transaction.
+    fn synced_writes(&self, stretch: &[(usize, usize)]) -> BTreeSet<usize> {
+        let mut synced_files = BTreeSet::new();
+        let mut synced = BTreeSet::new();
+        let mut written_next = None;
+        for (index, _) in stretch.iter().rev() {
+            let action = &self.steps.points[*index].action;
+            let next = written_next.take();
+            match action {
+                Action::File(FileChange::Write, file) => {
+                    synced.extend(synced_files.contains(file).then_some(*index));
+                    written_next = Some(file.as_str());
+                }
+                Action::File(FileChange::Sync, file) => {
+                    let is_checkpoint = next.is_some() && file.strip_suffix("-wal") == next;
+                    synced_files.extend((!is_checkpoint).then_some(file));
+                }
+                _ => {}
+            }
+        }
+        synced
     }
 
-    /// `each_time` has the calls of one step, for each time that a node has taken a path. Messages
-    /// whose number varies are a loop. The writes of a transaction vary with the pages that it touches.
+    /// `each_time` has the calls of one step for each input that took the same path through the
+    /// program. Messages whose number varies are a loop. The writes of a transaction vary with the
+    /// pages that it touches.
     fn add_series(&mut self, path: usize, each_time: &[Vec<usize>]) {
         let is_steady = each_time.iter().all(|calls| calls.len() == each_time[0].len());
         for calls in each_time.iter().filter(|calls| calls.len() > ROUNDS_MAX) {

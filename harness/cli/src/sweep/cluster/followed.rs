@@ -7,7 +7,7 @@ use aftermath_systems::protocol::Nanos;
 use std::collections::BTreeSet;
 use std::ops::Range;
 
-/// For each such message, the time from when it is due until the next one is.
+/// For each such message, the time from when it is due until the next one is, in their order.
 pub fn followed_periods(application: &Application) -> Vec<Range<Nanos>> {
     let messages = &application.messages;
     let words: Vec<BTreeSet<&str>> = messages.iter().map(words_of).collect();
@@ -26,6 +26,7 @@ pub fn followed_periods(application: &Application) -> Vec<Range<Nanos>> {
             }
         }
     }
+    periods.sort_by_key(|period| (period.start, period.end));
     periods
 }
 

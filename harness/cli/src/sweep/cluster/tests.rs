@@ -222,16 +222,22 @@ fn crashed_places(step: &str, handle: impl Fn(&mut Run, u64)) -> BTreeSet<usize>
 fn each_write_of_a_series_is_tried_unless_a_sync_marks_its_end() {
     let write = |run: &mut Run, order| {
         for place in 1..=8 {
-            run.pass("worker1", Action::File(FileChange::Write, "wal".into()), None);
+            run.pass("worker1", Action::File(FileChange::Write, "db-wal".into()), None);
             run.places.insert(run.now_ns, (order, place));
         }
     };
-    assert_eq!(crashed_places("write wal", write), BTreeSet::from_iter(1..=8));
-    let synced = crashed_places("write wal", |run, order| {
+    assert_eq!(crashed_places("write db-wal", write), BTreeSet::from_iter(1..=8));
+    let synced = crashed_places("write db-wal", |run, order| {
         write(run, order);
-        run.pass("worker1", Action::File(FileChange::Sync, "wal".into()), None);
+        run.pass("worker1", Action::File(FileChange::Sync, "db-wal".into()), None);
     });
     assert!(synced.len() <= 4, "{synced:?}");
+    let checkpointed = crashed_places("write db-wal", |run, order| {
+        write(run, order);
+        run.pass("worker1", Action::File(FileChange::Sync, "db-wal".into()), None);
+        run.pass("worker1", Action::File(FileChange::Write, "db".into()), None);
+    });
+    assert_eq!(checkpointed, BTreeSet::from_iter(1..=8));
 }
 
 #[test]
