@@ -44,6 +44,8 @@ fn check_auto_increments(running: &Running) {
         select(connector, "select max(used.id) a, max(small.id) b from used, small"),
         "a=1003 b=64"
     );
+    // Each further counter is skipped by a larger amount.
+    running.set_up("drop table used, small").unwrap();
 }
 
 fn check_skip_during_a_transaction(running: &Running) {
@@ -62,4 +64,5 @@ fn check_skip_during_a_transaction(running: &Running) {
     send(connector, "do release_lock('gate'); insert into busy (n) values (7)").unwrap();
     assert_eq!(select(connector, "select * from busy"), "id=1002 n=7");
     assert_eq!(application.join().unwrap(), Ok(()));
+    running.set_up("drop table busy").unwrap();
 }
