@@ -146,8 +146,9 @@ class World:
         if existing and self.design.rereads_id:
             request["id"] = existing[0]["id"]
         elif request["id"] is None:
-            # After an insert that was skipped, the last rowid is that of no order.
-            request["id"] = next(self.fresh_ids)
+            # After an insert that was skipped, the last rowid is that of no order. SQLite hands out
+            # a rowid again if its transaction was rolled back.
+            request["id"] = 0 if existing else len(self.db["orders"]) + 1
         if not existing:
             self.db["orders"].append(request | {"is_confirmed": False, "charge": None})
 
