@@ -70,7 +70,12 @@ fn delimiter_of(line: &[u8], delimiters: &[u8]) -> u8 {
 fn without_title<'a>(bytes: &'a [u8], delimiters: &[u8], named: &[String]) -> &'a [u8] {
     let cells_of = |line: &[u8]| {
         let records = parse(line, delimiter_of(line, delimiters)).unwrap_or_default();
-        records.into_iter().next().unwrap_or_default()
+        let mut cells = records.into_iter().next().unwrap_or_default();
+        // A spreadsheet pads a title with empty cells, to the width of the table.
+        while cells.len() > 1 && cells.last().is_some_and(String::is_empty) {
+            cells.pop();
+        }
+        cells
     };
     let mut below_comments = None;
     let mut rest = bytes;

@@ -128,7 +128,9 @@ fn a_first_line_with_values_is_a_row() {
 
 #[test]
 fn a_title_is_neither_a_row_nor_the_header() {
-    for title in ["# orders\n", "# orders, by day\r\n# v2\r\n", "Orders of today\n\n"] {
+    for title in
+        ["# orders\n", "# orders, by day\r\n# v2\r\n", "Orders of today\n\n", "Orders;\n;\n"]
+    {
         assert_eq!(rows_of("a.csv", format!("{title}id;sum\n1;5\n")), "id=1 sum=5", "{title}");
     }
     assert_eq!(rows_of("a.csv", "# orders\nid\n1\n"), "id=1");
