@@ -59,7 +59,7 @@ slow_link() {
 }
 
 COUNT='pipeline = { name = "keyed-count", protect = ["count"] }'
-ONCE="exactly once"
+ONCE="Exactly once."
 
 part_replays() {
     lost_heartbeats() {
@@ -206,7 +206,7 @@ part_rows() {
     expect "nearly all of them late" 0 "1 run"
     scenario active-standby 'pipeline = { name = "nexmark-q1", protect = ["convert"] }' \
         'input = { nexmark = { events = 5000000 }, rate_per_s = 10000 }' "$(loss convert 100s)"
-    expect "5 million NEXMark events" 0 "Exactly once."
+    expect "5 million NEXMark events" 0 "$ONCE"
     awk 'BEGIN { print "k,v"; for (n = 0; n < 5000000; n++) print "key" n % 100000 "," n % 97 }' \
         >rows.csv
     scenario active-standby "$COUNT" 'sink = { reads = "upsert" }' \
