@@ -127,6 +127,7 @@ fn mask_parts(cell: &str, kept_numbers: Option<&BTreeSet<usize>>) -> Masked {
                 masked.values.push(rest[..length].to_string());
                 (length, true)
             }
+            None if rest.starts_with(NIL_UUID) => (NIL_UUID.len(), false),
             None if first.is_ascii_digit() || (at == 0 && starts_like(rest, "-d")) => {
                 let length = number_length(rest);
                 let is_hidden = kept_numbers.is_some_and(|kept| !kept.contains(&numbers));
@@ -136,7 +137,6 @@ fn mask_parts(cell: &str, kept_numbers: Option<&BTreeSet<usize>>) -> Masked {
                 }
                 (length, is_hidden)
             }
-            None if rest.starts_with(NIL_UUID) => (NIL_UUID.len(), false),
             None => (first.len_utf8(), false),
         };
         masked.text.push_str(if is_hidden { ANY } else { &rest[..length] });
