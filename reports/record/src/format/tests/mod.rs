@@ -144,6 +144,10 @@ fn full() -> Vec<Record> {
     history.left_out.push(LeftOutFault { kind: text(), node: text(), point: Some(text()), why });
     let mut application = sample::application("c", 1).application().cloned().expect("one");
     application.held.push(text());
+    application.causes.push(text());
+    application.remedies.push(text());
+    application.unwatched.push(text());
+    application.outputs[0].definition.push(text());
     application.outputs[0].end_to_end = true;
     application.outputs[0].left_out.push(text());
     application.outputs[0].counts = Some(record.counts);
