@@ -136,6 +136,7 @@ fn add_fault(record: &mut Record, fault: &str, request: usize) {
         nth: 2,
         after: REQUESTS[request].0.into(),
         before: Some(REQUESTS[(request + 1) % REQUESTS.len()].0.into()),
+        manner: None,
     });
     let step = step_name(request);
     history.steps.trial.push(TriedStep { role: "worker".into(), step, fault: fault.into() });

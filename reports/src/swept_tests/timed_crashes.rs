@@ -102,5 +102,6 @@ fn step_fault() -> StepFault {
         nth: 1,
         after: "syncing log".into(),
         before: None,
+        manner: None,
     }
 }

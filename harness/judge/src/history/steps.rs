@@ -53,6 +53,7 @@ pub fn describe(
             nth: point.nth,
             after: if is_lost_reply { request_of(&point.action) } else { point.action.phrase() },
             before: None,
+            manner: None,
         });
     }
     sort_by_key(&mut faults, |fault| fault.at_ns);

@@ -28,6 +28,10 @@ pub struct ProgramSteps {
     /// `--second`, in the order of the faults.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub trial: Vec<TriedStep>,
+    /// The other places in the table at which this fault leaves the same state, and which therefore
+    /// have no run of their own.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub stands_for: Vec<TriedStep>,
     /// With `--second`: the number of runs that add a second fault to the fault of this run.
     #[serde(skip_serializing_if = "is_zero")]
     pub second_runs: u64,
@@ -66,6 +70,10 @@ pub struct StepFault {
     /// What it did next without the fault, in short: "INSERT payments". Only a sweep knows that.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub before: Option<String>,
+    /// How the fault was set, as words that follow its place: "while its copy went through" for an
+    /// overlap, or "after its effect" for an error reply.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub manner: Option<String>,
 }
 
 /// A point in a sequence diagram.

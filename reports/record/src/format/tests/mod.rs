@@ -173,6 +173,7 @@ fn program_steps() -> ProgramSteps {
         nth: 1,
         after: text(),
         before: Some(text()),
+        manner: Some(text()),
     };
     let action = PointAction::Send;
     let point = ShownPoint { at_ns: 1, node: text(), action, peer: Some(text()), text: text() };
@@ -184,6 +185,7 @@ fn program_steps() -> ProgramSteps {
         timed_crashes: vec![TimedCrash { role: text(), after: None, was_idle: true, steps: 1 }],
         sweep: Some(SweepPlan { steps: vec![step], not_tried: vec![text()] }),
         trial: vec![TriedStep { role: text(), step: text(), fault: text() }],
+        stands_for: vec![TriedStep { role: text(), step: text(), fault: text() }],
         second_runs: 1,
     }
 }
