@@ -13,11 +13,23 @@ use std::fmt;
 /// The start of the name of a step that is a log line.
 pub const LOG_PREFIX: &str = "log: ";
 
+/// In the name of an HTTP request, this separates the path from the operation that the body names:
+/// "POST /rpc#charge".
+pub const OPERATION_MARK: char = '#';
+
 /// A run that lists no points keeps this many points of a node before each of its faults.
 const POINTS_BEFORE_FAULT: usize = 300;
 
 /// A node may still pass points for this long after a timed fault has started, ns.
 const INJECTION_NS: Nanos = 1_000_000;
+
+/// The name that a step shares with the other operations at its path; `None` if it names none.
+pub fn without_operation(step: &str) -> Option<String> {
+    let (start, rest) = step.split_once(OPERATION_MARK)?;
+    let follows_path = start.rsplit(' ').next()?.starts_with('/');
+    let end = rest.find(' ').map_or("", |space| &rest[space..]);
+    follows_path.then(|| format!("{start}{end}"))
+}
 
 /// What the nodes of a cluster did in one run.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
@@ -33,6 +45,10 @@ pub struct Points {
     pub is_cut: bool,
     /// The first point of each step that a node made only after the load.
     pub after_load: Vec<Point>,
+    /// The first points after the load with which a node repeated a step after a long break.
+    pub after_break: Vec<Point>,
+    /// The nodes of which some process caught SIGTERM, or waited for it, during the load.
+    pub with_sigterm_handler: BTreeSet<String>,
     /// The point at which the step of a fault came, by the number of the fault in the plan.
     pub triggers: BTreeMap<usize, Point>,
     /// For each log line that a fault quotes with its values, the name of its step.

@@ -3,6 +3,7 @@
 //! The requests of one call form a pipeline. It has one name, and one reply, which is complete when
 //! all its requests are answered.
 
+use aftermath_core::points::OPERATION_MARK;
 use std::collections::BTreeMap;
 use std::mem;
 
@@ -92,6 +93,14 @@ impl Name {
     /// Adds the key, table, path or topic, without what differs between inputs.
     pub fn on(self, subject: &str) -> Self {
         Self { subject: generalize(subject), ..self }
+    }
+
+    /// Adds the operation to a path. A name that would have to be shortened stays without it, because
+    /// the name that all operations share must follow from the longer one.
+    pub fn with_operation(self, operation: &str) -> Self {
+        let subject = format!("{}{OPERATION_MARK}{}", self.subject, generalize(operation));
+        let longer = Self { subject, ..self.clone() };
+        if shorten(&longer.text()) == longer.text() { longer } else { self }
     }
 
     /// The name of the request that only prepares this statement.

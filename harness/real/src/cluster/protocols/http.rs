@@ -1,11 +1,19 @@
-//! HTTP/1.0 and HTTP/1.1. A request is named by its method and its path without the query.
+//! HTTP/1.0 and HTTP/1.1. A request is named by its method and its path without the query. Where
+//! all calls share a path, as in JSON-RPC and GraphQL, the operation that the body names follows it.
 
-use std::collections::VecDeque;
+use serde_json::Value;
+use std::collections::{BTreeMap, VecDeque};
 use std::mem;
 
 use super::exchanges::{Content, Exchanges, Name, Ticket};
 use super::input::{Input, Stop, decimal};
 use super::protocol::{Protocol, enqueue};
+
+/// The fields of a JSON body that name an operation.
+const OPERATION_FIELDS: [&str; 4] = ["method", "operationName", "operation", "action"];
+
+/// So many bytes of a body are kept.
+const BODY_KEPT: usize = 16 * 1024;
 
 /// Returns the method and the target, if `line` starts a request.
 pub fn request_line(line: &str) -> Option<(&str, &str)> {
@@ -39,7 +47,7 @@ struct Message {
     chunked: bool,
     /// The operation of an AWS service, all of whose requests have the same path.
     operation: Option<String>,
-    /// The first bytes of the body, which are enough to recognise an empty list.
+    /// The first bytes of the body.
     body: Vec<u8>,
 }
 
@@ -111,7 +119,7 @@ impl Message {
     }
 
     fn keep(&mut self, bytes: &[u8]) {
-        self.body.extend(bytes.iter().take(8 - self.body.len()));
+        self.body.extend(bytes.iter().take(BODY_KEPT - self.body.len()));
     }
 
     /// Returns how the body starts, if the headers announce one.
@@ -128,7 +136,20 @@ impl Message {
             Some((_, address)) => address.find('/').map_or("/", |start| &address[start..]),
             None => "",
         };
-        Ok(Name::work(method).on(self.operation.as_deref().unwrap_or(path)))
+        let name = Name::work(method).on(self.operation.as_deref().unwrap_or(path));
+        Ok(match self.operation_in_body() {
+            Some(operation) if self.operation.is_none() && !path.is_empty() => {
+                name.with_operation(&operation)
+            }
+            _ => name,
+        })
+    }
+
+    fn operation_in_body(&self) -> Option<String> {
+        let fields: BTreeMap<String, Value> = serde_json::from_slice(&self.body).ok()?;
+        let operation = OPERATION_FIELDS.iter().find_map(|field| fields.get(*field)?.as_str())?;
+        let is_plain = |next: char| next.is_ascii_alphanumeric() || "._-/:".contains(next);
+        (!operation.is_empty() && operation.chars().all(is_plain)).then(|| operation.to_owned())
     }
 
     fn status(&self) -> Result<usize, Stop> {

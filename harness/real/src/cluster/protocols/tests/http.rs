@@ -60,3 +60,19 @@ fn nothing_is_named_after_an_upgrade() {
         client("GET / HTTP/1.1\r\n\r\n", Unknown),
     ]);
 }
+
+#[test]
+fn calls_to_one_path_are_named_by_the_operation_in_their_body() {
+    let long_path = format!("/{}", "services/".repeat(6));
+    for (path, body, operation) in [
+        ("/rpc", r#"{"id": 7, "method": "order.charge"}"#, "#order.charge"),
+        ("/graphql", r#"{"query": "mutation …", "operationName": "Refund"}"#, "#Refund"),
+        ("/rpc", r#"{"params": {"method": "card"}}"#, ""),
+        ("/rpc", r#"{"action": "a whole sentence"}"#, ""),
+        (&long_path, r#"{"method": "charge"}"#, ""),
+    ] {
+        let request =
+            format!("POST {path} HTTP/1.1\r\nContent-Length: {}\r\n\r\n{body}", body.len());
+        check(&[client(request, message(&format!("POST {path}{operation}")))]);
+    }
+}
