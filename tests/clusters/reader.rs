@@ -232,6 +232,9 @@ fn a_fault_at_a_step_needs_a_node_that_is_known_before_the_run() {
         ("lost-reply = { node = \"worker\" }", step, "`lost-reply` hits one node"),
         ("lost-reply = { node = \"n1\" }", on_worker, "remove `node` from `at`"),
         ("lost-reply = { node = \"n1\" }\nfor = \"1s\"", step, "has no duration"),
+        ("lost-request = { node = \"n1\" }", "step = \"sync wal\"", "sends no request to lose"),
+        ("error-reply = { node = \"n1\" }", "step = \"GET / to worker1\"", "no call to a stand-in"),
+        ("overlap = { node = \"n1\" }\nfor = \"1s\"", step, "overlap anyway"),
     ] {
         rejects(&at_step(fault, keys), expected);
     }

@@ -35,6 +35,7 @@ mod session;
 mod sql;
 
 pub use connector::{Connector, Context, SendError, Skips};
+pub use http::errors::{OrderedError, refused_keys};
 pub use http::stand_in::serve_stand_in;
 pub use inventory::inventory;
 

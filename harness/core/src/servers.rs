@@ -48,6 +48,9 @@ pub struct Server {
 pub struct StandIn {
     /// A call that repeats the value of this header gets the first call's reply, and has no effect.
     pub idempotency_header: Option<String>,
+    /// Whether that also goes for a call that differs from the first, or comes before the first has
+    /// its reply. Otherwise such a call is refused.
+    pub is_lenient: bool,
     pub status: u16,
     /// The body of each reply.
     pub reply: String,

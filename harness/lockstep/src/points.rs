@@ -6,6 +6,7 @@
 
 use crate::call::{Call, Outcome};
 use crate::file::{Inode, Kind};
+use crate::signals;
 use crate::socket::Socket;
 use crate::supervisor::{Event, Reaction};
 use crate::tap::{SocketEvent, Tap};
@@ -51,9 +52,15 @@ impl World {
                     // `splice` has already passed the bytes on, so they can no longer be lost.
                     let can_be_lost = !transfer.is_sent && call.number != SYS_splice;
                     let event = Event::Transfer { transfer, can_be_lost };
-                    if self.report(host, event) == Reaction::ResetAndHalt {
-                        self.reset_connection(call);
-                        outcome = Outcome::Done((-ECONNRESET).into());
+                    match self.report(host, event) {
+                        Reaction::ResetAndHalt => {
+                            self.reset_connection(call, IpSocket::reset);
+                            outcome = Outcome::Done((-ECONNRESET).into());
+                        }
+                        Reaction::DropAndHalt => {
+                            self.reset_connection(call, IpSocket::reset_unnoticed);
+                        }
+                        Reaction::GoOn | Reaction::Halt => {}
                     }
                 }
                 (SocketEvent::Moved(_), None) => {}
@@ -114,11 +121,24 @@ impl World {
 
     fn report(&mut self, host: usize, event: Event) -> Reaction {
         let reaction = self.supervisor.pass_point(host, self.time.now, event);
+        if self.supervisor.asks_for_sigterm() && self.handles_sigterm(host) {
+            self.supervisor.note_sigterm_handler(host);
+        }
         if reaction != Reaction::GoOn {
             self.set_halted(host, true);
             self.awaiting_halt.wake_all();
         }
         reaction
+    }
+
+    /// Whether a process of the program of a host catches SIGTERM, or blocks it to wait for it.
+    fn handles_sigterm(&self, host: usize) -> bool {
+        let own = self.processes.values();
+        let own = own.filter(|it| it.host == Some(host) && it.origin == Origin::Program);
+        own.filter_map(|process| process.threads.first()).any(|thread| {
+            let [caught, _] = signals::actions(*thread);
+            (caught | thread.blocked_signals().unwrap_or(0)) & signals::bit(SIGTERM) != 0
+        })
     }
 
     /// Halts or resumes the processes that the program of a host has now. Those of a later start
@@ -132,11 +152,11 @@ impl World {
         }
     }
 
-    fn reset_connection(&mut self, call: &Call) {
+    fn reset_connection(&mut self, call: &Call, reset: fn(&IpSocket)) {
         if let Some(file) = &self.wait_state(call).file
             && let Kind::Socket(socket) = &file.kind
         {
-            socket.ip.reset();
+            reset(&socket.ip);
         }
     }
 

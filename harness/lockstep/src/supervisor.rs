@@ -44,6 +44,12 @@ pub trait Supervisor {
     /// Takes something that the program of a host has just done.
     fn pass_point(&mut self, host: usize, now_ns: i64, event: Event) -> Reaction;
 
+    /// Whether it wants to know if the program of that host handles SIGTERM now.
+    fn asks_for_sigterm(&mut self) -> bool;
+
+    /// Learns that the program of a host does.
+    fn note_sigterm_handler(&mut self, host: usize);
+
     /// What is to happen to the call whose points it has just been shown.
     fn take_delays(&mut self) -> Vec<Delay>;
 
@@ -124,6 +130,8 @@ pub enum Reaction {
     /// It halts too. Its call fails with `ECONNRESET` in place of the bytes that it has received,
     /// and the peer gets a reset.
     ResetAndHalt,
+    /// It halts too. The bytes that it has sent never leave, and both ends get a reset.
+    DropAndHalt,
 }
 
 pub struct Ending {

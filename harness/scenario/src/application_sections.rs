@@ -64,6 +64,9 @@ pub struct ServerTable {
     /// For the stand-in `http`: a call that repeats the value of this header gets the first call's
     /// reply, and has no effect.
     pub idempotency_header: Option<String>,
+    /// For the stand-in `http`: whether a known idempotency key always gets the first reply.
+    /// Otherwise it gets 422 with another request, and 409 while the first call is in flight.
+    pub lenient: bool,
     /// For the stand-in `http`: the status of each reply.
     #[default = 200]
     #[schemars(range(min = 200, max = 599))]

@@ -176,6 +176,9 @@ const EFFECTS: &[Effects] = &[
     },
     Effects { fault: "thread-stall", strategies: NO, services: NO, real: None },
     Effects { fault: "message-delay", strategies: NO, services: NO, real: None },
+    Effects { fault: "lost-request", strategies: NO, services: NO, real: None },
+    Effects { fault: "error-reply", strategies: NO, services: NO, real: None },
+    Effects { fault: "overlap", strategies: NO, services: NO, real: None },
 ];
 
 /// What each fault that clusters support does to them.
@@ -232,6 +235,14 @@ const ON_CLUSTERS: &[(&str, &str)] = &[
         "message-delay",
         "In virtual time only. [One message](../real-faults.md) arrives later by `for`, and other connections go on.",
     ),
+    (
+        "lost-request",
+        "In virtual time only. The server never sees the request, and the node's next call on that connection fails.",
+    ),
+    (
+        "error-reply",
+        "In virtual time only. The step must be a call to a [stand-in](../application-reference.md#the-stand-in-for-a-third-party).",
+    ),
 ];
 
 /// The name of a backend at the start of a sentence.
@@ -271,9 +282,15 @@ fn by_backend(fault: &FaultEntry, effects: &Effects) -> String {
             None => groups.push((vec![title(backend)], text)),
         }
     }
-    if Capabilities::APPLICATIONS.injects(fault) && !Capabilities::CLUSTERS.injects(fault) {
-        assert_eq!(fault.name, "redelivery", "the fault needs a text for applications");
-        groups.push((vec!["Applications".to_owned()], "Inputs are sent again."));
+    if Capabilities::DETERMINISTIC_APPLICATIONS.injects(fault)
+        && !Capabilities::DETERMINISTIC_CLUSTERS.injects(fault)
+    {
+        let text = match fault.name {
+            "redelivery" => "Inputs are sent again.",
+            "overlap" => "In virtual time only. See [races](../application-verdicts.md#races).",
+            name => panic!("{name} needs a text for applications"),
+        };
+        groups.push((vec!["Applications".to_owned()], text));
     }
     groups.sort_by_key(|(_, text)| *text == NO);
     let mut list = String::new();

@@ -33,7 +33,11 @@ pub struct Call {
 }
 
 impl Call {
-    fn path_and_query(&self) -> (&str, &str) {
+    pub fn only_reads(&self) -> bool {
+        ["GET", "HEAD", "OPTIONS"].contains(&self.method.as_str())
+    }
+
+    pub fn path_and_query(&self) -> (&str, &str) {
         self.target.split_once('?').unwrap_or((&self.target, ""))
     }
 
@@ -46,7 +50,7 @@ impl Call {
     }
 
     /// The pattern for the calls that differ from this one only in ids: "POST /v1/orders/*/ship".
-    fn kind(&self) -> String {
+    pub fn kind(&self) -> String {
         let segments = self.path_and_query().0.split('/').map(|segment| {
             let is_version =
                 segment.strip_prefix('v').is_some_and(|rest| rest.parse::<u8>().is_ok());
@@ -155,7 +159,7 @@ impl Connector for Calls {
 
     fn stores(&mut self) -> io::Result<Vec<Store>> {
         let mut calls = self.all()?;
-        calls.retain(|call| !["GET", "HEAD", "OPTIONS"].contains(&call.method.as_str()));
+        calls.retain(|call| !call.only_reads());
         let store_of =
             |(kind, size): (String, u64)| Store::of_size(&kind, Source::Calls(kind.clone()), size);
         Ok(counted(calls.iter().map(Call::kind)).into_iter().map(store_of).collect())

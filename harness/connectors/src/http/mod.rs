@@ -6,10 +6,14 @@
 //! | `client` | inputs that are requests, and outputs that are read with `GET` |
 //! | `pages` | turns the responses of an output into rows |
 //! | `stand_in` | the server that stands in for a third party's API |
+//! | `keys` | the idempotency keys that this server knows |
+//! | `errors` | the errors that it is told to give, and those that it has given for a key |
 //! | `calls` | the file of that server's calls, and outputs that are read from it |
 
 pub mod calls;
 pub mod client;
+pub mod errors;
+mod keys;
 mod pages;
 pub mod stand_in;
 mod wire;

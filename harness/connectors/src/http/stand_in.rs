@@ -4,16 +4,17 @@
 //! or loses the reply cannot know whether it has been charged, as with the real API.
 
 use super::calls::{Call, CallLog, SKIP_METHOD};
+use super::errors::{self, OrderedError};
+use super::keys::{Keys, Repetition};
 use super::wire::{self, Headers};
 use crate::rows;
 use aftermath_core::servers::StandIn;
 use serde::de::IgnoredAny;
-use std::collections::BTreeMap;
 use std::io::{self, BufReader, ErrorKind, Write};
 use std::net::{TcpListener, TcpStream};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::mpsc::{self, Sender};
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, MutexGuard};
 use std::thread;
 use std::time::Duration;
 
@@ -24,7 +25,8 @@ use std::time::Duration;
 pub fn serve_stand_in(listener: TcpListener, folder: &Path, settings: &StandIn) -> io::Result<()> {
     let ledger = Mutex::new(Ledger::open(folder).map_err(cannot_store)?);
     let (failures, first_failure) = mpsc::channel();
-    let service = Arc::new(Service { settings: settings.clone(), ledger, failures });
+    let folder = folder.to_path_buf();
+    let service = Arc::new(Service { settings: settings.clone(), folder, ledger, failures });
     thread::Builder::new().spawn(move || service.fail(accept_all(&listener, &service)))?;
     Err(first_failure.recv().map_err(io::Error::other)?)
 }
@@ -57,23 +59,36 @@ struct Ledger {
     /// What is added to the count to number a call. Only a run without faults skips, so a restart
     /// need not restore it.
     skipped: Option<u64>,
-    /// The number of the call that first had each idempotency key.
-    numbers: BTreeMap<String, u64>,
+    keys: Keys,
 }
 
 /// What became of a call.
 struct Receipt {
     number: u64,
-    had_effect: bool,
+    /// It is `None` if the call has had an effect.
+    repetition: Option<Repetition>,
 }
+
+/// How a call is answered.
+enum Reply {
+    /// As the scenario says, with the number of a call.
+    Usual(u64),
+    /// With this status and this message.
+    Error(u16, &'static str),
+}
+
+const UNAVAILABLE: Reply = Reply::Error(503, "the service is unavailable");
+const TIMED_OUT: Reply = Reply::Error(504, "the gateway has timed out");
+const KEY_IN_FLIGHT: Reply = Reply::Error(409, "a request with this idempotency key is in flight");
+const KEY_REUSED: Reply = Reply::Error(422, "this idempotency key was used for another request");
 
 impl Ledger {
     fn open(folder: &Path) -> io::Result<Ledger> {
         let (log, calls) = CallLog::open(folder)?;
-        let mut ledger =
-            Ledger { log: Some(log), count: 0, skipped: None, numbers: BTreeMap::new() };
+        let mut ledger = Ledger { log: Some(log), count: 0, skipped: None, keys: Keys::default() };
         for call in &calls {
             ledger.remember(call);
+            ledger.keys.complete(call);
         }
         Ok(ledger)
     }
@@ -81,24 +96,22 @@ impl Ledger {
     fn enter(&mut self, call: &mut Call) -> io::Result<Receipt> {
         if call.method == SKIP_METHOD {
             self.skipped = call.target.trim_start_matches('/').parse().ok();
-            return Ok(Receipt { number: self.last_number(), had_effect: false });
+            return Ok(Receipt { number: self.last_number(), repetition: Some(Repetition::Exact) });
         }
-        if let Some(number) = call.idempotency_key.as_ref().and_then(|key| self.numbers.get(key)) {
-            return Ok(Receipt { number: *number, had_effect: false });
+        if let Some((number, repetition)) = self.keys.find(call) {
+            return Ok(Receipt { number, repetition: Some(repetition) });
         }
         let mut log = self.log.take().ok_or_else(|| io::Error::other("a write has failed"))?;
         call.skipped = self.skipped;
         log.append(call)?;
         self.log = Some(log);
         self.remember(call);
-        Ok(Receipt { number: self.last_number(), had_effect: true })
+        Ok(Receipt { number: self.last_number(), repetition: None })
     }
 
     fn remember(&mut self, call: &Call) {
         self.count += 1;
-        if let Some(key) = &call.idempotency_key {
-            self.numbers.insert(key.clone(), self.last_number());
-        }
+        self.keys.add(call, self.last_number());
     }
 
     fn last_number(&self) -> u64 {
@@ -108,6 +121,7 @@ impl Ledger {
 
 struct Service {
     settings: StandIn,
+    folder: PathBuf,
     ledger: Mutex<Ledger>,
     /// An error that is sent here ends the server.
     failures: Sender<io::Error>,
@@ -126,26 +140,47 @@ impl Service {
 
     /// Answers the requests of one connection.
     fn converse(&self, stream: TcpStream) -> io::Result<()> {
+        let ordered_error = OrderedError::at(&self.folder, stream.peer_addr()?.port());
         let mut connection = BufReader::new(stream);
         loop {
             let mut request = self.read_request(&mut connection)?;
-            let entered =
-                self.ledger.lock().expect("the ledger does not panic").enter(&mut request.call);
-            let receipt = match entered {
-                Ok(receipt) => receipt,
+            let reply = match ordered_error.take() {
+                None => self.perform(&mut request.call),
+                Some(true) => self.perform(&mut request.call).map(|_| TIMED_OUT),
+                Some(false) => Ok(UNAVAILABLE),
+            };
+            let reply = match reply {
+                Ok(reply) => reply,
                 Err(error) => {
                     self.fail(cannot_store(error));
                     return Ok(());
                 }
             };
-            if receipt.had_effect {
-                thread::sleep(Duration::from_nanos(self.settings.delay_ns));
-            }
-            connection.get_mut().write_all(self.response(&request, receipt.number).as_bytes())?;
+            connection.get_mut().write_all(self.response(&request, &reply).as_bytes())?;
             if !request.keeps_connection {
                 return Ok(());
             }
         }
+    }
+
+    fn ledger(&self) -> MutexGuard<'_, Ledger> {
+        self.ledger.lock().expect("the ledger does not panic")
+    }
+
+    /// Lets a call take effect unless its key is known, and returns when its reply is due.
+    fn perform(&self, call: &mut Call) -> io::Result<Reply> {
+        let Receipt { number, repetition } = self.ledger().enter(call)?;
+        let Some(repetition) = repetition else {
+            thread::sleep(Duration::from_nanos(self.settings.delay_ns));
+            self.ledger().keys.complete(call);
+            return Ok(Reply::Usual(number));
+        };
+        if repetition == Repetition::Exact || self.settings.is_lenient {
+            return Ok(Reply::Usual(number));
+        }
+        let is_in_flight = repetition == Repetition::InFlight;
+        errors::add_refused_key(&self.folder, &call.kind(), is_in_flight)?;
+        Ok(if is_in_flight { KEY_IN_FLIGHT } else { KEY_REUSED })
     }
 
     fn read_request(&self, connection: &mut BufReader<TcpStream>) -> io::Result<Request> {
@@ -173,8 +208,13 @@ impl Service {
         Ok(Request { call, keeps_connection })
     }
 
-    fn response(&self, request: &Request, number: u64) -> String {
-        let status = self.settings.status;
+    fn response(&self, request: &Request, reply: &Reply) -> String {
+        let (status, body) = match reply {
+            Reply::Usual(number) => {
+                (self.settings.status, self.settings.reply.replace("{call}", &number.to_string()))
+            }
+            Reply::Error(status, message) => (*status, format!(r#"{{"error": "{message}"}}"#)),
+        };
         let reason = if status < 400 { "OK" } else { "Error" };
         let mut response = format!("HTTP/1.1 {status} {reason}\r\n");
         if !request.keeps_connection {
@@ -183,7 +223,6 @@ impl Service {
         if !wire::has_body(&request.call.method, status) {
             return response + "\r\n";
         }
-        let body = self.settings.reply.replace("{call}", &number.to_string());
         let is_json = serde_json::from_str::<IgnoredAny>(&body).is_ok();
         let content_type = if is_json { "application/json" } else { "text/plain; charset=utf-8" };
         let length = body.len();

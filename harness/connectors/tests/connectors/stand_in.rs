@@ -1,7 +1,9 @@
 //! The stand-in for a third party's HTTP API, and the calls that are read from it.
 
 use crate::support::{Folder, assert_has, await_that, shown};
-use aftermath_connectors::{Connector, Skips, serve_stand_in, to_server};
+use aftermath_connectors::{
+    Connector, OrderedError, Skips, refused_keys, serve_stand_in, to_server,
+};
 use aftermath_core::application::Source;
 use aftermath_core::servers::{Protocol, Server, StandIn};
 use std::fs::{self, File};
@@ -18,8 +20,13 @@ struct Bank {
 
 impl Bank {
     fn start(folder: &Folder, delay_ns: u64) -> Bank {
+        Bank::start_as(folder, delay_ns, false)
+    }
+
+    fn start_as(folder: &Folder, delay_ns: u64, is_lenient: bool) -> Bank {
         let stand_in = StandIn {
             idempotency_header: Some("Idempotency-Key".to_string()),
+            is_lenient,
             status: 201,
             reply: r#"{"id": {call}}"#.to_string(),
             delay_ns,
@@ -112,7 +119,60 @@ fn a_call_takes_effect_before_its_reply() {
     await_that(|| bank.calls("*") == "#call=1 method=POST n=1 path=/charges");
     stream.set_nonblocking(true).unwrap();
     assert_eq!(stream.read(&mut [0]).unwrap_err().kind(), std::io::ErrorKind::WouldBlock);
-    assert_eq!(bank.ask(&charge("a", 1)), receipt(1));
+    assert_has(bank.ask(&charge("a", 1)), "HTTP/1.1 409 ");
+    assert!(refused_keys(&folder.path.join(HOST), "bank").unwrap()[0].was_in_flight);
+}
+
+#[test]
+fn a_key_is_refused_with_another_request_unless_the_stand_in_is_lenient() {
+    let folder = Folder::new();
+    let mut bank = Bank::start(&folder, 0);
+    bank.ask(&charge("a", 1));
+    assert_has(bank.ask(&charge("a", 2)), "HTTP/1.1 422 ");
+    assert_has(bank.ask(&charge("a", 1).replace("/charges", "/refunds")), "HTTP/1.1 422 ");
+    assert_eq!(bank.ask("GET /charges/1 HTTP/1.1\r\nIdempotency-Key: a\r\n\r\n"), receipt(1));
+    assert_eq!(bank.calls("*"), "#call=1 method=POST n=1 path=/charges");
+    let refused = refused_keys(&folder.path.join(HOST), "bank").unwrap();
+    let refused = refused.iter().map(|key| (key.call.as_str(), key.was_in_flight));
+    assert_eq!(Vec::from_iter(refused), [("POST /charges", false), ("POST /refunds", false)]);
+
+    assert_eq!(Bank::start_as(&folder, 0, true).ask(&charge("a", 2)), receipt(1));
+}
+
+#[test]
+fn a_retry_may_have_its_fields_in_another_order_and_another_boundary() {
+    let folder = Folder::new();
+    let bank = Bank::start(&folder, 0);
+    let bodies = [
+        ("json", [r#"{"a": 1, "b": 2}"#, r#"{"b":2,"a":1}"#]),
+        ("x-www-form-urlencoded", ["a=1&b=2", "b=2&a=1"]),
+        ("form-data", ["--x1\r\n\r\nfile\r\n--x1--", "--y2\r\n\r\nfile\r\n--y2--"]),
+    ];
+    for ((kind, attempts), number) in bodies.into_iter().zip(1..) {
+        for body in attempts {
+            let head =
+                format!("POST / HTTP/1.1\r\nIdempotency-Key: {kind}\r\nContent-Type: {kind}");
+            let request = format!("{head}\r\nContent-Length: {}\r\n\r\n{body}", body.len());
+            assert_eq!(bank.ask(&request), receipt(number), "{body}");
+        }
+    }
+}
+
+#[test]
+fn an_ordered_error_hits_one_call_before_or_after_its_effect() {
+    for (is_after_effect, status, calls) in [(false, 503, 0), (true, 504, 1)] {
+        let folder = Folder::new();
+        let mut bank = Bank::start(&folder, 0);
+        let mut stream = TcpStream::connect((HOST, bank.port)).unwrap();
+        let error = OrderedError::at(&folder.path.join(HOST), stream.local_addr().unwrap().port());
+        error.give(is_after_effect).unwrap();
+        stream.write_all(charge("a", 1).as_bytes()).unwrap();
+        stream.shutdown(Shutdown::Write).unwrap();
+        assert_has(std::io::read_to_string(stream).unwrap(), &format!("HTTP/1.1 {status} "));
+        assert!(!error.is_open());
+        assert_eq!(bank.calls("*").matches("#call").count(), calls);
+        assert_eq!(bank.ask(&charge("a", 1)), receipt(1));
+    }
 }
 
 #[test]

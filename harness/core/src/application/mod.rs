@@ -20,7 +20,10 @@ mod stores;
 
 pub use cells::Row;
 pub use rows::{Generated, View, counted, sum};
-pub use run::{ApplicationPlan, Change, Goal, Observation, OutputLog, PlannedSend, Reading, Sent};
+pub use run::{
+    ApplicationPlan, Change, Goal, Observation, OutputLog, Overlapped, PlannedSend, Reading,
+    RefusedKey, Sent,
+};
 pub use stores::{Inventory, Store};
 
 use crate::claims::Claims;

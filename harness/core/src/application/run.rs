@@ -63,12 +63,19 @@ pub struct Goal {
 impl Goal {
     /// Whether an output has all of these rows. If there are none, it must have none either.
     pub fn is_met(&self, rows: &[Row]) -> bool {
+        self.distance(rows) == 0
+    }
+
+    /// The number of rows that keep an output from meeting it.
+    pub fn distance(&self, rows: &[Row]) -> u64 {
         if self.rows.is_empty() {
-            return rows.iter().all(is_beside);
+            return rows.iter().filter(|row| !is_beside(row)).count() as u64;
         }
         let present = counted(self.view.reduce(rows));
-        let wanted = counted(&self.rows);
-        wanted.into_iter().all(|(row, count)| present.get(row).is_some_and(|own| *own >= count))
+        let missing = |(row, count): (&Row, u64)| {
+            count.saturating_sub(present.get(row).copied().unwrap_or(0))
+        };
+        counted(&self.rows).into_iter().map(missing).sum()
     }
 }
 
@@ -81,6 +88,10 @@ pub struct Observation {
     pub outputs: Vec<OutputLog>,
     /// When the probe was first sent; `None` if the plan has none.
     pub probe_ns: Option<Nanos>,
+    /// The pairs of messages that the fault `overlap` has had handled at the same time.
+    pub overlaps: Vec<Overlapped>,
+    /// The calls that stand-ins have refused because of their idempotency keys.
+    pub refused_keys: Vec<RefusedKey>,
     /// What the servers held at the end.
     pub holdings: Holdings,
     /// The stores before the load. Only the shifted reference run and a discovery list them.
@@ -94,6 +105,30 @@ pub struct Observation {
     pub quiet_for_ns: Option<Nanos>,
     /// The ends of the logs of the application's own nodes, to explain a reference run without rows.
     pub log_endings: String,
+}
+
+/// Two messages that were handled at the same time, by their indices.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct Overlapped {
+    /// The number of the fault in the plan.
+    pub fault: usize,
+    /// The last message that had been sent when the fault started.
+    pub held: usize,
+    /// It equals `held` for a copy.
+    pub rival: usize,
+    /// Whether `held` had its answer by then, so that its work went on in the background.
+    pub was_answered: bool,
+}
+
+/// A call that a stand-in has refused, because it knew its idempotency key.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct RefusedKey {
+    /// The role of the stand-in.
+    pub server: String,
+    /// The method and the path.
+    pub call: String,
+    /// Whether the first call with that key had no reply yet. Otherwise the two calls differed.
+    pub was_in_flight: bool,
 }
 
 /// What became of one message.

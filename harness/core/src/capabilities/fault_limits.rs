@@ -247,6 +247,9 @@ pub(super) fn deterministic_application_limit(effect: Effect) -> Option<FaultLim
 }
 
 pub(super) fn deterministic_cluster_limit(effect: Effect) -> Option<FaultLimit> {
+    if effect == Effect::Cluster(ClusterEffect::Overlap) {
+        return Some(FaultLimit::Kind { why: "the requests of their clients overlap anyway" });
+    }
     cluster_limit(effect).filter(|_| !effect.needs_virtual_time())
 }
 
@@ -275,9 +278,9 @@ pub(super) fn cluster_limit(effect: Effect) -> Option<FaultLimit> {
         Effect::Preempt { .. } | Effect::Cluster(ClusterEffect::StallThread) => {
             "in real time, the kernel schedules their threads"
         }
-        Effect::Cluster(ClusterEffect::DelayMessage) => {
-            "in real time, the harness does not see their messages"
-        }
+        Effect::Cluster(
+            ClusterEffect::DelayMessage | ClusterEffect::ErrorReply { .. } | ClusterEffect::Overlap,
+        ) => "in real time, the harness does not see their messages",
         Effect::Crash { .. }
         | Effect::Terminate { .. }
         | Effect::Command
@@ -297,7 +300,8 @@ pub(super) fn cluster_limit(effect: Effect) -> Option<FaultLimit> {
             | ClusterEffect::Bridge
             | ClusterEffect::Ring
             | ClusterEffect::LateStart
-            | ClusterEffect::LoseReply,
+            | ClusterEffect::LoseReply
+            | ClusterEffect::LoseRequest,
         )
         | Effect::Link(LinkEffect::Cut | LinkEffect::Slow { .. } | LinkEffect::Lose { .. }) => {
             return needs_page_cache(effect);

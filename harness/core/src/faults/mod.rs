@@ -116,7 +116,12 @@ faults! {
     preemption::Preemption as SlowNode,
     thread_stall::ThreadStall as SlowNode,
     message_delay::MessageDelay as SlowNode,
+    lost_request::LostRequest as SlowNode,
+    error_reply::ErrorReply as SlowNode,
+    overlap::Overlap as SlowNode,
 }
+
+pub use overlap::Rival;
 
 impl FaultSettings {
     /// The script of a `command` fault; `None` for other kinds.
@@ -134,6 +139,24 @@ impl FaultSettings {
             FaultSettings::FileTruncate(fault) => fault.file.as_deref(),
             _ => None,
         }
+    }
+
+    /// The input that goes through during an `overlap`; `None` for other kinds.
+    pub fn rival(&self) -> Option<Rival<'_>> {
+        match self {
+            FaultSettings::Overlap(overlap) => Some(Rival::parse(&overlap.with)),
+            _ => None,
+        }
+    }
+
+    /// An `overlap` with this input.
+    pub fn overlap_with(rival: Rival) -> FaultSettings {
+        FaultSettings::Overlap(overlap::Overlap { with: rival.text().to_string() })
+    }
+
+    /// An `error-reply` to a call that has taken effect.
+    pub fn error_after_effect() -> FaultSettings {
+        FaultSettings::ErrorReply(error_reply::ErrorReply { after_effect: true })
     }
 
     /// A slow link or a redelivery that hits every message, with this delay. Other kinds stay as they are.
@@ -263,7 +286,10 @@ impl Effect {
                 ClusterEffect::Full
                 | ClusterEffect::LateStart
                 | ClusterEffect::LoseReply
-                | ClusterEffect::DelayMessage,
+                | ClusterEffect::DelayMessage
+                | ClusterEffect::LoseRequest
+                | ClusterEffect::ErrorReply { .. }
+                | ClusterEffect::Overlap,
             ) => false,
             Effect::Cluster(
                 ClusterEffect::Corrupt { .. }
@@ -286,7 +312,32 @@ impl Effect {
     /// Whether it delays one call of a node, or what that call sends. At a step, such a fault takes
     /// the call of the step, and the rest of the node must not stand still.
     pub fn acts_on_call(self) -> bool {
-        matches!(self, Effect::Cluster(ClusterEffect::StallThread | ClusterEffect::DelayMessage))
+        matches!(
+            self,
+            Effect::Cluster(
+                ClusterEffect::StallThread
+                    | ClusterEffect::DelayMessage
+                    | ClusterEffect::ErrorReply { .. }
+                    | ClusterEffect::Overlap
+            )
+        )
+    }
+
+    /// Whether it makes one request fail, and so has no duration.
+    pub fn fails_request(self) -> bool {
+        matches!(
+            self,
+            Effect::Cluster(
+                ClusterEffect::LoseReply
+                    | ClusterEffect::LoseRequest
+                    | ClusterEffect::ErrorReply { .. }
+            )
+        )
+    }
+
+    /// Whether it can start only at a step of its own node.
+    pub fn needs_step(self) -> bool {
+        self.fails_request() || self == Effect::Cluster(ClusterEffect::Overlap)
     }
 
     /// Whether a cluster can have it only in virtual time, where its threads run one at a time.
@@ -456,6 +507,12 @@ pub enum ClusterEffect {
     StallThread,
     /// One message arrives later: that of the fault's step, or else the next one to another node.
     DelayMessage,
+    /// The request of the fault's step never leaves its node, and its connection is reset.
+    LoseRequest,
+    /// The stand-in that gets the call of the fault's step answers with an error.
+    ErrorReply { after_effect: bool },
+    /// The work at the fault's step is held up, while [`FaultSettings::rival`] is sent.
+    Overlap,
 }
 
 impl ClusterEffect {
@@ -470,7 +527,10 @@ impl ClusterEffect {
             | ClusterEffect::LateStart
             | ClusterEffect::LoseReply
             | ClusterEffect::StallThread
-            | ClusterEffect::DelayMessage => 1,
+            | ClusterEffect::DelayMessage
+            | ClusterEffect::LoseRequest
+            | ClusterEffect::ErrorReply { .. }
+            | ClusterEffect::Overlap => 1,
         }
     }
 }

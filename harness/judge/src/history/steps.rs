@@ -43,7 +43,7 @@ pub fn describe(
         }
         triggers.push(point);
         let settings = &plan.faults[*number].settings;
-        let is_lost_reply = settings.effect() == Effect::Cluster(ClusterEffect::LoseReply);
+        let fails_request = settings.effect().fails_request();
         faults.push(StepFault {
             fault: settings.entry().name.to_string(),
             at_ns: point.at_ns,
@@ -51,9 +51,9 @@ pub fn describe(
             target: Some(target).filter(|target| *target != point.node),
             step: point.name(),
             nth: point.nth,
-            after: if is_lost_reply { request_of(&point.action) } else { point.action.phrase() },
+            after: if fails_request { request_of(&point.action) } else { point.action.phrase() },
             before: None,
-            manner: None,
+            manner: manner(settings.effect(), spec, recorded, *number),
         });
     }
     sort_by_key(&mut faults, |fault| fault.at_ns);
@@ -85,7 +85,22 @@ fn hit_hosts(plan: &WorkloadPlan, recorded: &Recorded, number: usize) -> String 
     started.map(|fault| fault.place.as_str()).collect::<Vec<_>>().join(", ")
 }
 
-/// The request whose reply is lost at a point. A message that answers none stands for itself.
+/// How the fault with this number was set, if its name does not say all.
+fn manner(
+    effect: Effect,
+    spec: &ClusterSpec,
+    recorded: &Recorded,
+    number: usize,
+) -> Option<String> {
+    if let Effect::Cluster(ClusterEffect::ErrorReply { after_effect }) = effect {
+        return Some(format!("{} its effect", if after_effect { "after" } else { "before" }));
+    }
+    let pair = recorded.application.overlaps.iter().find(|pair| pair.fault == number)?;
+    let rival = &spec.application.as_ref()?.messages[pair.rival].id;
+    Some(format!("while {} went through", if pair.held == pair.rival { "its copy" } else { rival }))
+}
+
+/// The request that fails at a point. A message that answers none stands for itself.
 fn request_of(action: &Action) -> String {
     match action {
         Action::Reply(request, _) => request.to_string(),

@@ -39,13 +39,19 @@ pub struct Run {
     /// Set while the run waits out a long outage, in which threads should poll less.
     pub is_waiting_out: AtomicBool,
     pub cpu_before_load_ns: OnceLock<u64>,
+    /// Set in an application. It sends the other input of the `overlap` with this number.
+    pub send_rival: OnceLock<SendRival>,
     /// Set when the run has finished, or at the first error in any thread.
     pub ending: OnceLock<Result<()>>,
 }
 
+type SendRival = Box<dyn Fn(usize) -> Result<()> + Send + Sync>;
+
 /// A client, with the parts that other threads need while its lock is held for a call.
 pub struct ClientSlot {
     pub client: Lock<Client>,
+    /// A second program on the same host, for a request beside that call. It starts when it is used.
+    pub spare: Lock<Client>,
     pub handle: Arc<Handle>,
     /// The number of its node.
     pub node: usize,

@@ -2,13 +2,14 @@
 
 use super::{Case, Draws, Engine, Expect, FaultConfig, InputConfig, Kept, Pace, Quantity, Swarm};
 use crate::system::System;
+use crate::values::Time;
 use aftermath_core::claims::Claims;
 use aftermath_core::cluster::ClusterSpec;
 use aftermath_core::hosts::Capabilities;
 use aftermath_core::workload::Workload;
 use aftermath_core::{Registry, ServiceEntry};
 use aftermath_systems::protocol::Nanos;
-use serde_json::{Map, Value};
+use serde_json::{Map, Value, json};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -100,10 +101,36 @@ pub struct ServiceConfig {
 
 impl ServiceConfig {
     /// Changes its cluster, if it has one, together with the backend that runs it.
-    pub(crate) fn change_cluster(&mut self, registry: &Registry, change: fn(&mut ClusterSpec)) {
+    pub(crate) fn change_cluster(
+        &mut self,
+        registry: &Registry,
+        change: impl FnOnce(&mut ClusterSpec),
+    ) {
         if let (Some(spec), Some(backend)) = (&mut self.cluster, registry.clusters()) {
             change(spec);
             self.service.hosts = backend(spec.clone());
+        }
+    }
+
+    /// Lets all inputs of an application come later, and its load last that much longer.
+    pub fn delay_inputs(&mut self, registry: &Registry, by_ns: Nanos) {
+        self.change_cluster(registry, |spec| {
+            let messages = spec.application.iter_mut().flat_map(|it| &mut it.messages);
+            messages.for_each(|message| message.due_ns += by_ns);
+        });
+        let application = self.cluster.as_ref().and_then(|spec| spec.application.as_ref());
+        let (Some(application), Some(source), Some(workload)) =
+            (application, &mut self.source, &mut self.workload)
+        else {
+            return;
+        };
+        workload.length_ns += by_ns;
+        for (number, input) in application.inputs.iter().enumerate() {
+            let first = application.messages.iter().find(|message| message.input == number);
+            let table = Arc::make_mut(source).inputs.get_mut(&input.name);
+            if let (Some(first), Some(Value::Object(table))) = (first, table) {
+                table.insert("start".to_string(), json!(Time::<0>(first.due_ns)));
+            }
         }
     }
 

@@ -81,6 +81,9 @@ fn check_cluster_kinds(settings: &Settings, swarm: &Swarm, spec: &ClusterSpec) {
             "command" | "lost-reply" if !swarm.aimed => {
                 "set `aimed = true`, or remove it from `kinds`"
             }
+            "lost-request" | "error-reply" | "overlap" => {
+                "remove it from `kinds`; `aftermath sweep` tries it at every step"
+            }
             "command" if spec.actions.is_empty() => {
                 "list administrative actions in [[action]], or remove it from `kinds`"
             }

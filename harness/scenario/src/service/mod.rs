@@ -3,6 +3,7 @@
 
 mod actions;
 mod application;
+mod calls;
 mod cluster;
 mod delays;
 mod engine;

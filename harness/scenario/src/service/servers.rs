@@ -51,7 +51,7 @@ const KEY_GROUPS: &[KeyGroup] = &[
         users: "databases and brokers",
     },
     KeyGroup {
-        keys: &["idempotency_header", "status", "reply", "delay"],
+        keys: &["idempotency_header", "lenient", "status", "reply", "delay"],
         protocols: &[Protocol::StandIn],
         users: "the stand-in `http`",
     },
@@ -206,7 +206,7 @@ fn reject_unused_keys(entry: &Entry, recipe: &str, protocol: Option<Protocol>) {
         }
     }
     if protocol == Some(Protocol::StandIn) {
-        let help = "a stand-in has `idempotency_header`, `status`, `reply` and `delay`";
+        let help = "a stand-in has `idempotency_header`, `lenient`, `status`, `reply` and `delay`";
         entry.reject("settings", &subject, help);
     }
 }
@@ -254,6 +254,7 @@ fn stand_in(entry: &Entry, table: &ServerTable) -> StandIn {
     };
     StandIn {
         idempotency_header: table.idempotency_header.clone(),
+        is_lenient: table.lenient,
         status: table.status,
         reply,
         delay_ns: table.delay.ns(),

@@ -1,9 +1,9 @@
 //! Faults of a cluster that start at a step of a program: `at = { step = "…" }`.
 
+use super::calls;
 use crate::config::{FaultAt, FaultConfig};
 use crate::settings::Settings;
 use aftermath_core::cluster::{ClusterSpec, FOLLOWER, LEADER, STEP_NODE, STEP_PEER};
-use aftermath_core::faults::{ClusterEffect, Effect};
 use aftermath_core::points::LOG_PREFIX;
 use aftermath_tables::diagnostic::{Problem, suggest};
 
@@ -14,27 +14,30 @@ pub fn check(
     fault: &FaultConfig,
     spec: &ClusterSpec,
 ) -> Option<()> {
-    let is_lost_reply = fault.settings.effect() == Effect::Cluster(ClusterEffect::LoseReply);
+    let effect = fault.settings.effect();
+    let name = fault.settings.entry().name;
     let error = match &fault.at {
         FaultAt::Step { step, .. } if step.trim().is_empty() => {
             let help =
                 "write a name that `aftermath sweep` lists, such as \"XACK orders to queue1\"";
-            Some(("at.step", Problem::new("the name of the step is empty").help(help)))
+            Some(("at.step".to_string(), Problem::new("the name of the step is empty").help(help)))
         }
-        FaultAt::Step { step, .. } if is_lost_reply && step.starts_with(LOG_PREFIX) => {
-            let help = "name a request that `aftermath sweep` lists";
-            Some(("at.step", Problem::new("a log line has no reply to lose").help(help)))
-        }
-        FaultAt::Step { node, .. } => {
+        FaultAt::Step { step, node, .. } => {
             let trigger = node.0.first().map(ToString::to_string);
             let trigger = trigger.as_deref();
-            let own_error =
-                if is_lost_reply { lost_reply_error(fault, trigger, spec) } else { None };
+            let own_error = if effect.needs_step() {
+                node_error(fault, trigger, spec).or_else(|| calls::error(fault, step, spec))
+            } else {
+                None
+            };
             own_error.or_else(|| trigger_error(fault, trigger, spec))
         }
-        _ if is_lost_reply => {
+        _ if effect.needs_step() => {
             let help = "write at = { step = \"NAME\" } for a request that `aftermath sweep` lists";
-            Some(("at", Problem::new("`lost-reply` needs the step whose reply is lost").help(help)))
+            Some((
+                "at".to_string(),
+                Problem::new(format!("`{name}` needs the step that it hits")).help(help),
+            ))
         }
         _ => None,
     };
@@ -45,28 +48,23 @@ pub fn check(
 }
 
 /// A problem, with the key of the fault at which it is shown.
-type Located = (&'static str, Problem);
+type Located = (String, Problem);
 
-fn lost_reply_error(
-    fault: &FaultConfig,
-    trigger: Option<&str>,
-    spec: &ClusterSpec,
-) -> Option<Located> {
-    let wrong_node = Problem::new("`lost-reply` hits the node that makes the step");
+/// Checks that a fault of one call targets the one node that makes the call.
+fn node_error(fault: &FaultConfig, trigger: Option<&str>, spec: &ClusterSpec) -> Option<Located> {
+    let name = fault.settings.entry().name;
+    let wrong_node = Problem::new(format!("`{name}` hits the node that makes the step"));
     if has_relative_target(fault, STEP_PEER, spec) {
-        return Some(("lost-reply.node", wrong_node.help("write node = \"step-node\"")));
+        return Some((format!("{name}.node"), wrong_node.help("write node = \"step-node\"")));
     }
     if trigger.is_some() && !has_relative_target(fault, STEP_NODE, spec) {
         let help = "remove `node` from `at`, or target \"step-node\"";
-        return Some(("at.node", wrong_node.help(help)));
+        return Some(("at.node".to_string(), wrong_node.help(help)));
     }
     let nodes = fault.place.targets().iter().flat_map(|target| spec.expand(&target.operator));
-    if nodes.count() > 1 {
-        let problem = Problem::new("`lost-reply` hits one node");
-        return Some(("lost-reply.node", problem.help("name the node that makes the step")));
-    }
-    let problem = Problem::new("`lost-reply` has no duration");
-    fault.for_ns.map(|_| ("for", problem.help("remove `for`")))
+    let problem = Problem::new(format!("`{name}` hits one node"));
+    let problem = problem.help("name the node that makes the step");
+    (nodes.count() > 1).then(|| (format!("{name}.node"), problem))
 }
 
 /// Whether a fault targets `step-node` or `step-peer`, whichever `name` is.
@@ -86,11 +84,17 @@ fn relative_target_error(
     let first = (0..=number).rfind(|at| settings.get(&format!("fault.{at}.at.after")).is_none())?;
     let Some(step) = settings.text(&format!("fault.{first}.at.step")) else {
         let problem = Problem::new(format!("`{name}` needs a fault that starts at a step"));
-        return Some(("at", problem.help("write at = { step = \"NAME\" }, or name a node")));
+        return Some((
+            "at".to_string(),
+            problem.help("write at = { step = \"NAME\" }, or name a node"),
+        ));
     };
     if step.starts_with(LOG_PREFIX) && has_relative_target(fault, STEP_PEER, spec) {
         let problem = Problem::new("a log line has no `step-peer`");
-        return Some(("at", problem.help("name a send or a receipt, or target \"step-node\"")));
+        return Some((
+            "at".to_string(),
+            problem.help("name a send or a receipt, or target \"step-node\""),
+        ));
     }
     None
 }
@@ -107,7 +111,7 @@ fn trigger_error(
     if let Some(name) = fault.place.names().find(is_probed) {
         let problem = Problem::new(format!("a fault at a step cannot target `{name}`"));
         let help = "the node is paused at the step, so no probe can ask it: name a node";
-        return Some(("at.step", problem.help(help)));
+        return Some(("at.step".to_string(), problem.help(help)));
     }
     match trigger {
         Some(name) if !spec.has_name(name) => {
@@ -115,13 +119,13 @@ fn trigger_error(
             let known: Vec<String> = spec.nodes().map(|(node, _)| node).chain(roles).collect();
             let help = suggest(name, known.iter().map(String::as_str), "nodes and roles");
             let message = format!("the cluster has no node or role `{name}`");
-            Some(("at.node", Problem { message, help }))
+            Some(("at.node".to_string(), Problem { message, help }))
         }
         None if fault.place.names().any(|name| spec.is_relative_to_step(name)) => None,
         None if targets.is_empty() || !targets.iter().all(|name| spec.has_name(name)) => {
             let problem = Problem::new("the target does not say which node makes the step");
             let help = "name that node in `at`, with node = \"NAME\", or target \"step-node\"";
-            Some(("at.step", problem.help(help)))
+            Some(("at.step".to_string(), problem.help(help)))
         }
         Some(_) | None => None,
     }

@@ -195,6 +195,12 @@ impl Connection {
         self.owed = tells_peer.then_some(Flag::Reset);
     }
 
+    /// As [`Connection::reset`], but the next call reports the error. What is unsent never leaves.
+    pub fn reset_unnoticed(&mut self) {
+        self.reset();
+        self.error = Some(ErrorKind::ConnectionReset);
+    }
+
     pub fn take_error(&mut self) -> Result<()> {
         self.error.take().map_or(Ok(()), |kind| Err(kind.into()))
     }

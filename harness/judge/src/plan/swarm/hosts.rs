@@ -185,7 +185,10 @@ fn outages(fault: &FaultConfig, wait: Nanos) -> Vec<(&str, Range<Nanos>)> {
             | ClusterEffect::Ring
             | ClusterEffect::LoseReply
             | ClusterEffect::StallThread
-            | ClusterEffect::DelayMessage,
+            | ClusterEffect::DelayMessage
+            | ClusterEffect::LoseRequest
+            | ClusterEffect::ErrorReply { .. }
+            | ClusterEffect::Overlap,
         ) => {
             return Vec::new();
         }

@@ -85,6 +85,10 @@ impl<'a> Client<'a> {
             Request::Send { message, is_redelivery } => {
                 serde_json::to_string(&self.send(message, is_redelivery))?
             }
+            Request::UseOtherNodes => {
+                self.use_other_nodes();
+                serde_json::to_string(&())?
+            }
             Request::Poll { output } => serde_json::to_string(&self.poll(output)?)?,
             Request::Read { output } => {
                 let source = &self.application.outputs[output].source;
@@ -114,6 +118,17 @@ impl<'a> Client<'a> {
             Err(SendError::Rejected(why)) => Delivery::Rejected(why),
             Err(SendError::Conflict(why)) => Delivery::Conflict(why),
             Err(SendError::Unknown(why)) => Delivery::Unknown(why),
+        }
+    }
+
+    fn use_other_nodes(&mut self) {
+        let context = description::context(TIMEOUT);
+        for (input, connector) in self.application.inputs.iter().zip(&mut self.inputs) {
+            let mut input = input.clone();
+            if input.nodes.len() > 1 {
+                input.nodes.rotate_left(1);
+                *connector = for_input(&input, server_of(self.spec, &input.nodes), &context);
+            }
         }
     }
 

@@ -15,6 +15,8 @@ pub enum Request {
     Ping { input: usize },
     /// Makes one attempt. The answer is a [`Delivery`].
     Send { message: usize, is_redelivery: bool },
+    /// Lets each input try its second node first from now on. The answer is `()`.
+    UseOtherNodes,
     /// Compares an output with the last read. The answer is `None` if nothing has changed, and
     /// otherwise [`NewRows`].
     Poll { output: usize },

@@ -32,7 +32,7 @@ const EXITS_WITHIN: Duration = Duration::from_secs(1);
 
 pub struct Client {
     pub host: Host,
-    namespace: File,
+    namespace: Arc<File>,
     session: Option<Session>,
     last_id: u64,
     answers: Answers,
@@ -77,8 +77,14 @@ pub struct Answer {
 }
 
 impl Client {
-    pub fn new(host: Host, namespace: File, answers: Answers) -> Client {
+    pub fn new(host: Host, namespace: impl Into<Arc<File>>, answers: Answers) -> Client {
+        let namespace = namespace.into();
         Client { host, namespace, session: None, last_id: 0, answers, handle: Arc::default() }
+    }
+
+    /// Another client with the same program and address.
+    pub fn on_same_host(&self) -> Client {
+        Client::new(self.host.clone(), Arc::clone(&self.namespace), self.answers.clone())
     }
 
     /// Starts the program unless it is running, and waits for its greeting.

@@ -62,6 +62,7 @@ pub fn build(spec: &ClusterSpec, plan: WorkloadPlan) -> io::Result<Run> {
         is_load_over: Default::default(),
         is_waiting_out: Default::default(),
         cpu_before_load_ns: Default::default(),
+        send_rival: Default::default(),
         ending: Default::default(),
     })
 }
@@ -92,7 +93,14 @@ fn build_client(
     let namespace = network.plug(host.number, host.address)?;
     let log = host.log.clone();
     let client = Client::new(host, namespace, answers.clone());
-    Ok(ClientSlot { handle: Arc::clone(&client.handle), client: Lock::new(client), node, log })
+    let spare = Lock::new(client.on_same_host());
+    Ok(ClientSlot {
+        handle: Arc::clone(&client.handle),
+        client: Lock::new(client),
+        spare,
+        node,
+        log,
+    })
 }
 
 /// The result before anything has happened. It has an entry for each host and each planned fault,

@@ -162,8 +162,8 @@ impl<'r> Active<'r> {
     fn is_needless(&self) -> bool {
         let planned = &self.run.plan.faults[self.number];
         // These faults have had their effect before they are injected.
-        let is_under_way = planned.settings.effect().starts_with_run()
-            || matches!(self.family, Family::Process(ProcessFault::LostReply));
+        let is_under_way =
+            planned.settings.effect().starts_with_run() || matches!(self.family, Family::Call(_));
         planned.is_optional
             && !is_under_way
             && self.clients.is_empty()
@@ -306,7 +306,7 @@ fn can_hit_client(family: Family) -> bool {
 }
 
 fn is_momentary(family: Family) -> bool {
-    matches!(family, Family::Process(ProcessFault::Command | ProcessFault::LostReply))
+    matches!(family, Family::Process(ProcessFault::Command) | Family::Call(_))
 }
 
 /// The error of a step that has failed on a node.

@@ -5,6 +5,7 @@
 use super::names::{self, Hosts};
 use super::target::Target;
 use crate::cluster::virtual_time::orders::Order;
+use crate::error::Result;
 use std::thread;
 use std::time::Duration;
 
@@ -16,11 +17,19 @@ pub enum DelayFault {
     Preemption,
     /// `message-delay`.
     Message,
+    /// `overlap`, which has delayed a thread or a message at its step.
+    Overlap,
 }
 
-pub fn inject(target: &Target) {
-    Order::StartDelay { fault: target.fault, node: target.node.host.number }.give();
+pub fn inject(fault: DelayFault, target: &Target) -> Result<()> {
+    if fault == DelayFault::Overlap {
+        let send_rival = target.run.send_rival.get().expect("the plan has been validated");
+        send_rival(target.fault)?;
+    } else {
+        Order::StartDelay { fault: target.fault, node: target.node.host.number }.give();
+    }
     target.node.host.log.note(&format!("{} starts", target.settings().entry().name));
+    Ok(())
 }
 
 /// Ends the fault, and reports what it has hit. A stall or a delay that had to wait for its call
@@ -41,6 +50,9 @@ fn effect(fault: DelayFault, target: &Target) -> Option<String> {
             1 => Some("had a thread stalled".to_string()),
             stalls => Some(format!("had threads stalled {stalls} times")),
         },
+        DelayFault::Overlap => {
+            effect(DelayFault::Message, target).or_else(|| effect(DelayFault::Thread, target))
+        }
         DelayFault::Message => {
             let receiver = Order::ReceiverOfDelayed(target.fault).give().checked_sub(1)?;
             let receiver = names::describe(target.run, &Hosts::from([receiver as usize]));

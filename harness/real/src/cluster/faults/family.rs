@@ -3,6 +3,7 @@
 //! `Effect` covers all backends. It is translated once, here, into enums that have only what a
 //! cluster can inject, so that each family can list all of its cases.
 
+use super::call::{self, CallFault};
 use super::clock;
 use super::delay::{self, DelayFault};
 use super::disk::{self, DiskFault, Loss};
@@ -26,6 +27,7 @@ pub enum Family {
     Clock(ClockEffect),
     Link(LinkFault),
     Delay(DelayFault),
+    Call(CallFault),
 }
 
 impl Family {
@@ -39,7 +41,11 @@ impl Family {
     pub fn link(self) -> Option<LinkFault> {
         match self {
             Family::Link(fault) => Some(fault),
-            Family::Process(_) | Family::Disk(_) | Family::Clock(_) | Family::Delay(_) => None,
+            Family::Process(_)
+            | Family::Disk(_)
+            | Family::Clock(_)
+            | Family::Delay(_)
+            | Family::Call(_) => None,
         }
     }
 
@@ -48,7 +54,7 @@ impl Family {
             Family::Process(fault) => process::needs(fault),
             Family::Disk(fault) => disk::needs(fault),
             Family::Clock(change) => clock::needs(change),
-            Family::Link(_) | Family::Delay(_) => Needs::default(),
+            Family::Link(_) | Family::Delay(_) | Family::Call(_) => Needs::default(),
         }
     }
 
@@ -56,7 +62,7 @@ impl Family {
         match self {
             Family::Process(fault) => process::outage(fault),
             Family::Disk(fault) => disk::outage(fault),
-            Family::Clock(_) | Family::Link(_) | Family::Delay(_) => Outage::None,
+            Family::Clock(_) | Family::Link(_) | Family::Delay(_) | Family::Call(_) => Outage::None,
         }
     }
 
@@ -65,7 +71,7 @@ impl Family {
         match self {
             Family::Process(fault) => process::prepare(fault, node),
             Family::Clock(change) => clock::prepare(change, number, node),
-            Family::Disk(_) | Family::Link(_) | Family::Delay(_) => {
+            Family::Disk(_) | Family::Link(_) | Family::Delay(_) | Family::Call(_) => {
                 unreachable!("{self:?} cannot start with the run")
             }
         }
@@ -77,7 +83,8 @@ impl Family {
             Family::Process(fault) => process::inject(fault, target)?,
             Family::Disk(fault) => disk::inject(fault, target)?,
             Family::Clock(change) => clock::inject(change, target),
-            Family::Delay(_) => delay::inject(target),
+            Family::Delay(fault) => delay::inject(fault, target)?,
+            Family::Call(fault) => call::inject(fault, target)?,
             Family::Link(_) => {}
         }
         Ok(())
@@ -87,7 +94,11 @@ impl Family {
     pub(super) fn complete(self, target: &Target, started: Instant) -> Result<()> {
         match self {
             Family::Process(fault) => process::complete(fault, target, started),
-            Family::Disk(_) | Family::Clock(_) | Family::Link(_) | Family::Delay(_) => Ok(()),
+            Family::Disk(_)
+            | Family::Clock(_)
+            | Family::Link(_)
+            | Family::Delay(_)
+            | Family::Call(_) => Ok(()),
         }
     }
 
@@ -97,7 +108,7 @@ impl Family {
             Family::Disk(fault) => disk::heal(fault, target)?,
             Family::Clock(_) => clock::heal(target),
             Family::Delay(fault) => delay::heal(fault, target),
-            Family::Link(_) => {}
+            Family::Link(_) | Family::Call(_) => {}
         }
         Ok(())
     }
@@ -106,14 +117,18 @@ impl Family {
     pub(super) fn recover(self, target: &Target) -> Result<()> {
         match self {
             Family::Process(fault) => process::recover(fault, target.node),
-            Family::Disk(_) | Family::Clock(_) | Family::Link(_) | Family::Delay(_) => Ok(()),
+            Family::Disk(_)
+            | Family::Clock(_)
+            | Family::Link(_)
+            | Family::Delay(_)
+            | Family::Call(_) => Ok(()),
         }
     }
 }
 
 /// The fault that has this effect on a cluster; `None` if no cluster or application can have it.
 fn translate(effect: Effect) -> Option<Family> {
-    use Family::{Clock, Delay, Disk, Link, Process};
+    use Family::{Call, Clock, Delay, Disk, Link, Process};
     Some(match effect {
         Effect::Crash { closes_connections, leaves, .. } => {
             let loss = match leaves {
@@ -128,7 +143,12 @@ fn translate(effect: Effect) -> Option<Family> {
         Effect::Pause { .. } => Process(ProcessFault::Pause),
         Effect::Command => Process(ProcessFault::Command),
         Effect::Cluster(ClusterEffect::LateStart) => Process(ProcessFault::LateStart),
-        Effect::Cluster(ClusterEffect::LoseReply) => Process(ProcessFault::LostReply),
+
+        Effect::Cluster(ClusterEffect::LoseReply) => Call(CallFault::LostReply),
+        Effect::Cluster(ClusterEffect::LoseRequest) => Call(CallFault::LostRequest),
+        Effect::Cluster(ClusterEffect::ErrorReply { after_effect }) => {
+            Call(CallFault::ErrorReply { after_effect })
+        }
 
         Effect::Storage(StorageEffect::Slow { by_ns }) => Disk(DiskFault::SlowSyncs { by_ns }),
         Effect::Storage(StorageEffect::Refuse { millionths }) => {
@@ -159,6 +179,7 @@ fn translate(effect: Effect) -> Option<Family> {
         Effect::Cluster(ClusterEffect::StallThread) => Delay(DelayFault::Thread),
         Effect::Preempt { .. } => Delay(DelayFault::Preemption),
         Effect::Cluster(ClusterEffect::DelayMessage) => Delay(DelayFault::Message),
+        Effect::Cluster(ClusterEffect::Overlap) => Delay(DelayFault::Overlap),
 
         Effect::SlowServices { .. }
         | Effect::Storage(StorageEffect::FailMidway { .. } | StorageEffect::Lose { .. })

@@ -18,7 +18,7 @@
 //! |---|---|
 //! | `active` | takes a fault through the steps, and records what it did |
 //! | `family` | assigns each effect to a family, and hands each step to that family |
-//! | `process`, `disk`, `clock`, `link`, `delay` | the five families |
+//! | `process`, `disk`, `clock`, `link`, `delay`, `call` | the six families |
 //! | `action` | performs an operator's action from the scenario's list |
 //! | `needs` | what a fault needs of its node, and what it does to the node's processes |
 //! | `target` | a node that a fault hits |
@@ -29,6 +29,7 @@
 
 mod action;
 mod active;
+mod call;
 mod clock;
 mod delay;
 mod disk;

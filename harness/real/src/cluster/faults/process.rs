@@ -1,14 +1,11 @@
-//! Faults of a node's processes: crashes, stops, pauses, late starts, lost replies and an
-//! operator's commands.
+//! Faults of a node's processes: crashes, stops, pauses, late starts and an operator's commands.
 
 use super::disk::{self, Loss};
-use super::names::{self, Hosts};
 use super::needs::{Needs, Outage};
 use super::target::Target;
 use crate::cluster::host::protocol::Exit;
 use crate::cluster::node::{Node, setup};
 use crate::cluster::threads::poll_until;
-use crate::cluster::virtual_time::orders::Order;
 use crate::error::{Error, Result};
 use std::time::{Duration, Instant};
 
@@ -24,8 +21,6 @@ pub enum ProcessFault {
     LateStart,
     /// `command`: a script runs on the node.
     Command,
-    /// `lost-reply`. The simulator has already reset the connection.
-    LostReply,
 }
 
 pub fn needs(fault: ProcessFault) -> Needs {
@@ -34,8 +29,7 @@ pub fn needs(fault: ProcessFault) -> Needs {
         ProcessFault::Stop { .. }
         | ProcessFault::Pause
         | ProcessFault::LateStart
-        | ProcessFault::Command
-        | ProcessFault::LostReply => Needs::default(),
+        | ProcessFault::Command => Needs::default(),
     }
 }
 
@@ -46,7 +40,7 @@ pub fn outage(fault: ProcessFault) -> Outage {
         ProcessFault::Stop { .. } => Outage::Stopped,
         ProcessFault::Pause => Outage::Paused,
         // A node that starts late has no processes yet, and `prepare` has already held it.
-        ProcessFault::LateStart | ProcessFault::Command | ProcessFault::LostReply => Outage::None,
+        ProcessFault::LateStart | ProcessFault::Command => Outage::None,
     }
 }
 
@@ -56,8 +50,7 @@ pub fn prepare(fault: ProcessFault, node: &Node) {
         ProcessFault::Crash { .. }
         | ProcessFault::Stop { .. }
         | ProcessFault::Pause
-        | ProcessFault::Command
-        | ProcessFault::LostReply => unreachable!("{fault:?} cannot start with the run"),
+        | ProcessFault::Command => unreachable!("{fault:?} cannot start with the run"),
     }
 }
 
@@ -85,7 +78,6 @@ pub fn inject(fault: ProcessFault, target: &Target) -> Result<()> {
             }
         }
         ProcessFault::LateStart => target.report("had not started"),
-        ProcessFault::LostReply => excuse_both_ends(target),
         // A command takes time, so `complete` runs it.
         ProcessFault::Command => {}
     }
@@ -99,10 +91,7 @@ pub fn complete(fault: ProcessFault, target: &Target, started: Instant) -> Resul
             Ok(())
         }
         ProcessFault::Command => run_command(target),
-        ProcessFault::Crash { .. }
-        | ProcessFault::Pause
-        | ProcessFault::LateStart
-        | ProcessFault::LostReply => Ok(()),
+        ProcessFault::Crash { .. } | ProcessFault::Pause | ProcessFault::LateStart => Ok(()),
     }
 }
 
@@ -116,7 +105,7 @@ pub fn heal(fault: ProcessFault, target: &Target) -> Result<()> {
                 instance.resume();
             }
         }
-        ProcessFault::Command | ProcessFault::LostReply => {}
+        ProcessFault::Command => {}
     }
     Ok(())
 }
@@ -129,22 +118,8 @@ pub fn recover(fault: ProcessFault, node: &Node) -> Result<()> {
         ProcessFault::Crash { loss: Loss::Nothing | Loss::Unsynced, .. }
         | ProcessFault::Stop { .. }
         | ProcessFault::Pause
-        | ProcessFault::Command
-        | ProcessFault::LostReply => Ok(()),
+        | ProcessFault::Command => Ok(()),
     }
-}
-
-/// Records a lost reply. Many programs exit when a connection breaks, and rely on being restarted.
-fn excuse_both_ends(target: &Target) {
-    let run = target.run;
-    let peer = Order::PeerOfStep(target.fault).give() as usize;
-    // A server has no reason to exit when it loses one of the workload's clients.
-    if let Some(other) = run.nodes.get(peer) {
-        target.node.restart_after_exit(target.fault);
-        other.restart_after_exit(target.fault);
-    }
-    let peer = names::describe(run, &Hosts::from([peer]));
-    target.report(&format!("had its connection with {peer} reset, and a reply on it was lost"));
 }
 
 /// Waits until a node that got SIGTERM at `started` has exited, and kills it after the grace period.

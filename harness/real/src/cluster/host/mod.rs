@@ -25,6 +25,7 @@ use std::time::Duration;
 
 const LOG_DELAY: Duration = Duration::from_millis(200);
 
+#[derive(Clone)]
 pub struct Host {
     /// Its port on the switch.
     pub number: usize,

@@ -1,5 +1,5 @@
-//! Finds the call or the message that `thread-stall` and `message-delay` hit, and starts
-//! `preemption`. This runs in the simulator, outside virtual time.
+//! Finds the call or the message that `thread-stall`, `message-delay`, `overlap` and `error-reply`
+//! hit, and starts `preemption`. This runs in the simulator, outside virtual time.
 //!
 //! The controller learns of a step too late to hit its call, and halting the node until then would
 //! also stop the threads that are meant to go on. So a fault whose own target makes its step begins
@@ -19,6 +19,9 @@ const MILLISECOND: i64 = 1_000_000;
 
 /// A fault waits at most this long for the next call or message, ns.
 const WAITS_NS: i64 = 1_000 * MILLISECOND;
+
+/// A call that is to get an error is kept back for this long, while its stand-in is told so, ns.
+const ORDER_NS: u64 = 20_000_000;
 
 /// These faults of a run, and how far they have got.
 pub struct Delays {
@@ -66,7 +69,7 @@ impl Delays {
             nodes: spec.nodes().map(|(node, _)| node).collect(),
             addresses: hosts.iter().map(|host| host.address).collect(),
             has_step_node: spec.is_relative_to_step(STEP_NODE),
-            has_message_delay: plan.faults.iter().any(delays_message),
+            has_message_delay: plan.faults.iter().any(may_delay_message),
             begun_at_step: BTreeSet::new(),
             waiting: BTreeMap::new(),
             delayed: BTreeMap::new(),
@@ -133,7 +136,7 @@ impl Delays {
     /// Ends a fault and answers 0, or else answers with the ns after which to try again.
     pub fn end(&mut self, fault: usize, now_ns: i64) -> Answer {
         let planned = &self.planned[fault];
-        if !delays_message(planned) {
+        if !delays_message(planned) && !self.delayed.contains_key(&fault) {
             return Answer::Stall(StallOrder::End { fault });
         }
         let wait_ns = if let Some(waiting) = self.waiting.get(&fault) {
@@ -156,10 +159,12 @@ impl Delays {
             return self.due.push(Delay::Later);
         }
         self.begun_at_step.insert(fault);
-        if !delays_message(planned) {
-            self.due.push(Delay::Thread { fault, for_ns: length_ns(planned) });
-        } else if let Some(sent) = sent {
+        if let Some(sent) = sent.filter(|_| planned.settings.effect().fails_request()) {
+            self.due.push(Delay::Message { message: sent.message.clone(), by_ns: ORDER_NS });
+        } else if let Some(sent) = sent.filter(|_| may_delay_message(planned)) {
             self.delay(fault, now_ns, sent);
+        } else if !delays_message(planned) {
+            self.due.push(Delay::Thread { fault, for_ns: length_ns(planned) });
         } else {
             self.waiting.insert(fault, Waiting { node, gives_up_ns: now_ns + WAITS_NS });
             self.due.push(Delay::Later);
@@ -189,6 +194,11 @@ impl Delays {
 
 fn delays_message(fault: &HostFault) -> bool {
     fault.settings.effect() == Effect::Cluster(ClusterEffect::DelayMessage)
+}
+
+fn may_delay_message(fault: &HostFault) -> bool {
+    let effect = fault.settings.effect();
+    effect.acts_on_call() && effect != Effect::Cluster(ClusterEffect::StallThread)
 }
 
 fn length_ns(fault: &HostFault) -> Option<i64> {

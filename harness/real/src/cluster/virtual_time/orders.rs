@@ -56,6 +56,8 @@ pub enum Order {
     Stalls(usize),
     /// Answers 0 if this fault has delayed no message, and else with its receiver plus one.
     ReceiverOfDelayed(usize),
+    /// Answers with the node's own port at the step of this fault, or with 0 if that has no socket.
+    PortOfStep(usize),
 }
 
 /// Whether the simulator looks at the points of every run with this plan, and so must be told when

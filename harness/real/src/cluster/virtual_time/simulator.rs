@@ -199,6 +199,10 @@ impl Supervisor for Faults {
                 let passed = watch.triggers.passed(fault).ok_or(ErrorKind::InvalidInput)?;
                 return Ok(Answer::Number(passed.peer.unwrap_or(passed.node) as u64));
             }
+            Order::PortOfStep(fault) => {
+                let passed = watch.triggers.passed(fault).ok_or(ErrorKind::InvalidInput)?;
+                return Ok(Answer::Number(passed.port.into()));
+            }
             Order::Resume(fault) => {
                 if let Some(host) = watch.triggers.end_halt(fault) {
                     return Ok(Answer::Resume(host));
@@ -235,6 +239,14 @@ impl Supervisor for Faults {
         let reaction = watch.pass(host, now_ns, event);
         self.delays.pass_point(host, now_ns, sent, &watch.triggers.take_started_on_call());
         reaction
+    }
+
+    fn asks_for_sigterm(&mut self) -> bool {
+        self.watch.borrow_mut().take_new_step()
+    }
+
+    fn note_sigterm_handler(&mut self, host: usize) {
+        self.watch.borrow_mut().note_sigterm_handler(host);
     }
 
     fn take_delays(&mut self) -> Vec<Delay> {

@@ -257,6 +257,15 @@ impl IpSocket {
         }
     }
 
+    /// The same, but its next call reports the error.
+    pub fn reset_unnoticed(&self) {
+        if let Ok((state, mut stack)) = self.lock()
+            && let Some(id) = state.connection
+        {
+            stack.tcp.connection(id).reset_unnoticed();
+        }
+    }
+
     fn reported(&self, address: SocketAddrV4) -> Address {
         Address::Ip(from_stack(self.domain, address))
     }

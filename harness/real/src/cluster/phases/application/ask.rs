@@ -1,7 +1,9 @@
 //! Makes one request of a client of an application.
 
 use crate::cluster::builtin::requests::{Request, TIMEOUT};
+use crate::cluster::client::Client;
 use crate::cluster::run::Run;
+use crate::cluster::threads::Lock;
 use crate::error::{Error, Result};
 use aftermath_core::check::{Call, Outcome, Value};
 use serde::de::DeserializeOwned;
@@ -33,9 +35,18 @@ pub fn ask<T: DeserializeOwned>(
     while slot.handle.is_held() {
         sleep(HELD_RETRY);
     }
+    ask_program(run, &slot.client, request)
+}
+
+/// As [`ask`], for the first or the spare program of a client.
+pub fn ask_program<T: DeserializeOwned>(
+    run: &Run,
+    program: &Lock<Client>,
+    request: Request,
+) -> Result<Result<T, String>> {
     let value = Value::Text(serde_json::to_string(&request).expect("a request is plain data"));
     let call = Call { f: "request".to_string(), key: Value::Null, value };
-    let mut process = slot.client.lock();
+    let mut process = program.lock();
     process.connect(run.ready_within())?;
     match process.call(&call, TIMEOUT * TIMEOUTS_PER_REQUEST)?.outcome {
         Outcome::Ok(answer) => {

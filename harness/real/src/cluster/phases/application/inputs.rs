@@ -2,9 +2,9 @@
 //!
 //! A message whose outcome is unknown is sent again, as a real client would, and later messages wait
 //! for it. So the application gets its inputs in the same order in every run, except for those
-//! that it [refuses](super::refusals).
+//! that it [refuses](super::refusals), and those that [overlap](super::overlap).
 
-use super::ask::{SENDER, ask};
+use super::ask::{SENDER, ask, ask_program};
 use super::progress::Progress;
 use crate::cluster::builtin::requests::{Delivery, Request};
 use crate::cluster::threads::sleep_until;
@@ -39,6 +39,17 @@ pub struct Sender {
     /// The number of messages that each fault of the plan has chosen to redeliver.
     chosen: Vec<u64>,
     draw: Draw,
+    /// Whether it uses the spare program of its client, beside the sender of the load.
+    is_spare: bool,
+}
+
+/// What becomes of a message that is due.
+enum Turn {
+    Now,
+    /// An overlap has sent it early.
+    Gone,
+    /// It must be planned anew, since an overlap has ended at this time.
+    AfterOverlap(Instant),
 }
 
 impl Sender {
@@ -50,26 +61,72 @@ impl Sender {
             redeliveries: BTreeSet::new(),
             chosen: vec![0; plan.faults.len()],
             draw: Seed(plan.seed).stream("redeliveries"),
+            is_spare: false,
         }
+    }
+
+    pub fn spare(progress: &'static Progress) -> Sender {
+        Sender { is_spare: true, ..Sender::new(progress) }
     }
 
     /// Sends all messages but the probe.
     pub fn send_load(&mut self) -> Result<()> {
         let run = self.progress.run;
         let patience = Duration::from_nanos(self.progress.plan.quiet_ns);
+        let mut delay = Duration::ZERO;
+        let mut previous_ns = 0;
         for send in &self.progress.plan.sends {
-            let due = run.instant(send.due_ns);
-            self.redeliver_until(Some(due))?;
-            sleep_until(due);
-            self.send(send, if self.has_given_up { Duration::ZERO } else { patience })?;
+            let gap = Duration::from_nanos(send.due_ns.saturating_sub(previous_ns));
+            previous_ns = send.due_ns;
+            let planned = run.instant(send.due_ns);
+            let is_unsent = loop {
+                self.redeliver_until(Some(planned + delay))?;
+                sleep_until(planned + delay);
+                match self.take_turn(send.message) {
+                    Turn::Now => break true,
+                    Turn::Gone => break false,
+                    // A burst of overdue messages would overlap too. Both messages get their usual
+                    // time for what they still do in the background.
+                    Turn::AfterOverlap(end) => delay = delay.max(end + 2 * gap - planned),
+                }
+            };
+            if is_unsent {
+                self.send(send, if self.has_given_up { Duration::ZERO } else { patience })?;
+            }
         }
         self.redeliver_until(None)
+    }
+
+    /// Waits until no messages overlap, and then claims this one unless something is in the way.
+    fn take_turn(&self, message: usize) -> Turn {
+        loop {
+            let mut turns = self.progress.turns.lock();
+            if turns.is_overlapping {
+                drop(turns);
+                sleep(RETRY);
+            } else if let Some(end) = turns.overlap_end.take() {
+                return Turn::AfterOverlap(end);
+            } else if turns.begun.insert(message) {
+                turns.current = Some(message);
+                turns.is_in_flight = true;
+                return Turn::Now;
+            } else {
+                return Turn::Gone;
+            }
+        }
     }
 
     /// Sends the message that was held back. It gets the whole drain time.
     pub fn send_probe(&mut self) -> Result<()> {
         let run = self.progress.run;
         let Some(probe) = &self.progress.plan.probe else { return Ok(()) };
+        loop {
+            match self.take_turn(probe.message) {
+                Turn::Now => break,
+                Turn::Gone => return Ok(()),
+                Turn::AfterOverlap(_) => {}
+            }
+        }
         run.recorded.lock().application.probe_ns = Some(run.now_ns());
         let patience = Duration::from_nanos(run.plan.drain_ns);
         self.send(probe, patience)?;
@@ -80,7 +137,7 @@ impl Sender {
         Ok(())
     }
 
-    fn input_of(&self, message: usize) -> &'static Input {
+    pub fn input_of(&self, message: usize) -> &'static Input {
         let application = self.progress.application;
         &application.inputs[application.messages[message].input]
     }
@@ -95,6 +152,7 @@ impl Sender {
             self.plan_redeliveries(send.message);
         }
         self.progress.run.recorded.lock().application.sent[send.message] = sent;
+        self.progress.turns.lock().is_in_flight = false;
         // A further copy stands for an attempt whose outcome was unknown, so any answer will do.
         for _ in 1..send.copies {
             sleep(RETRY);
@@ -106,7 +164,7 @@ impl Sender {
     /// Tries a message until it is acknowledged or rejected, or has failed for as long as `patience`
     /// without a fault. If its input does not resend, only an attempt that had no effect is repeated.
     /// The probe is resent in any case, since one error cannot tell a stale connection from an outage.
-    fn deliver(&self, message: usize, patience: Duration) -> Result<Sent> {
+    pub fn deliver(&self, message: usize, patience: Duration) -> Result<Sent> {
         let progress = self.progress;
         let begun = Instant::now();
         let is_probe = progress.plan.probe.is_some_and(|probe| probe.message == message);
@@ -151,8 +209,13 @@ impl Sender {
     pub fn attempt(&self, message: usize, is_redelivery: bool) -> Result<Delivery> {
         let run = self.progress.run;
         let invoked_ns = run.now_ns();
-        let delivery = ask(run, SENDER, Request::Send { message, is_redelivery })?
-            .unwrap_or_else(Delivery::Unknown);
+        let request = Request::Send { message, is_redelivery };
+        let answer = if self.is_spare {
+            ask_program(run, &run.clients[SENDER].spare, request)?
+        } else {
+            ask(run, SENDER, request)?
+        };
+        let delivery = answer.unwrap_or_else(Delivery::Unknown);
         let outcome = match &delivery {
             Delivery::Acknowledged => Outcome::Ok(Value::Null),
             Delivery::NotDelivered(why) | Delivery::Rejected(why) | Delivery::Conflict(why) => {
@@ -167,7 +230,8 @@ impl Sender {
         };
         let client = SENDER as u64;
         let operation = Operation { client, call, invoked_ns, completed_ns: run.now_ns(), outcome };
-        run.workload.lock().history.push(operation);
+        let history = &mut run.workload.lock().history;
+        history.insert(history.partition_point(|other| other.invoked_ns <= invoked_ns), operation);
         if !matches!(delivery, Delivery::NotDelivered(_)) {
             self.progress.note_activity();
         }

@@ -20,6 +20,7 @@
 //! | `progress` | what the threads of these phases share |
 //! | `warm_up` | takes the application from its start until it can take inputs |
 //! | `inputs` | sends the inputs, again and again if it must |
+//! | `overlap` | sends a second input while the work on one is held up |
 //! | `refusals` | sends the refused ones again after the faults |
 //! | `outputs` | polls and reads the outputs |
 //! | `settle` | decides when the run has waited long enough |
@@ -28,6 +29,7 @@
 mod ask;
 mod inputs;
 mod outputs;
+mod overlap;
 mod progress;
 mod refusals;
 mod settle;
@@ -45,7 +47,8 @@ use std::thread;
 /// Takes an application whose nodes have started until its inputs can be sent.
 pub fn prepare(run: &'static Run) -> Result<&'static Progress> {
     // Like the run itself, this lives until the process ends.
-    let progress = Box::leak(Box::new(Progress::new(run)));
+    let progress: &Progress = Box::leak(Box::new(Progress::new(run)));
+    run.send_rival.get_or_init(|| Box::new(move |fault| overlap::start(progress, fault)));
     warm_up::warm_up(progress)?;
     stores::list_before_load(progress)?;
     outputs::read_initial_rows(progress)?;
@@ -76,6 +79,7 @@ pub fn execute(progress: &'static Progress) -> Result<()> {
     sender.send_probe()?;
     refusals::send_again(progress, &sender)?;
     settle::settle(progress)?;
+    refusals::list_refused_keys(progress)?;
     stores::list_at_end(progress)
 }
 

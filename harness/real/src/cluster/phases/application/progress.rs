@@ -4,6 +4,7 @@ use crate::cluster::node::Node;
 use crate::cluster::run::Run;
 use crate::cluster::threads::Lock;
 use aftermath_core::application::{Application, ApplicationPlan, OutputLog, Sent};
+use std::collections::BTreeSet;
 use std::sync::OnceLock;
 use std::sync::atomic::AtomicBool;
 use std::time::{Duration, Instant};
@@ -18,6 +19,22 @@ pub struct Progress {
     healed: OnceLock<Instant>,
     /// Set before the final reads, to end the polling.
     pub is_over: AtomicBool,
+    pub turns: Lock<Turns>,
+}
+
+/// How far the inputs have got, as an overlap must know.
+#[derive(Default)]
+pub struct Turns {
+    /// The messages that were sent or are being sent.
+    pub begun: BTreeSet<usize>,
+    /// The last one that was sent in its turn.
+    pub current: Option<usize>,
+    /// Whether the sender still waits for the outcome of that one.
+    pub is_in_flight: bool,
+    /// Whether two messages overlap, for which all others wait.
+    pub is_overlapping: bool,
+    /// When the last overlap ended, until the next message has taken that into account.
+    pub overlap_end: Option<Instant>,
 }
 
 impl Progress {
@@ -35,6 +52,7 @@ impl Progress {
             last_activity: Lock::new(Instant::now()),
             healed: OnceLock::new(),
             is_over: AtomicBool::new(false),
+            turns: Lock::default(),
         }
     }
 

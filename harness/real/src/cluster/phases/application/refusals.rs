@@ -9,7 +9,9 @@ use super::progress::Progress;
 use super::{outputs, settle};
 use crate::cluster::builtin::requests::Delivery;
 use crate::cluster::phases::operator;
+use crate::cluster::sandbox::layout;
 use crate::error::Result;
+use aftermath_connectors::refused_keys;
 use aftermath_core::application::Sent;
 use std::thread::sleep;
 use std::time::Duration;
@@ -85,4 +87,15 @@ fn note(sent: &mut Sent, delivery: Delivery, now_ns: u64, was_ample: bool) {
         | Delivery::Conflict(why)
         | Delivery::Unknown(why) => Some(why),
     };
+}
+
+/// Notes the calls that the stand-ins have refused in turn, because of their idempotency keys.
+pub fn list_refused_keys(progress: &Progress) -> Result<()> {
+    for node in &progress.run.nodes {
+        if node.role.server.as_ref().is_some_and(|it| it.stand_in.idempotency_header.is_some()) {
+            let refused = refused_keys(layout::outside(node.name()).as_ref(), &node.role.name)?;
+            progress.run.recorded.lock().application.refused_keys.extend(refused);
+        }
+    }
+    Ok(())
 }

@@ -35,6 +35,21 @@ use triggers::{Socket, Triggers};
 /// A run keeps at most this many points, and as many log lines.
 const POINTS_MAX: usize = 500_000;
 
+/// A step that comes again after this long may be driven by a timer, ns.
+const BREAK_NS: u64 = 2_000_000_000;
+
+/// After the load, a run keeps so many such points of a step. The first may be of the last input.
+const BREAKS_MAX: u32 = 2;
+
+/// What a node has done of one step since the load began.
+#[derive(Default)]
+struct Tally {
+    count: u64,
+    last_ns: u64,
+    /// The number of its points in `after_break`.
+    breaks: u32,
+}
+
 #[derive(Clone, Copy)]
 enum Phase {
     Startup,
@@ -62,8 +77,10 @@ pub struct Watch {
     sockets: Sockets,
     /// It is `None` if nothing needs the log lines.
     log_lines: Option<LogLines>,
-    /// How often each node has made each step since the load began.
-    counts: BTreeMap<(usize, String), u64>,
+    /// By node and step.
+    tallies: BTreeMap<(usize, String), Tally>,
+    /// Whether the last point was the first of its step in the load.
+    is_new_step: bool,
     /// For the address of each client's end, the indices of its server's sends since its last read.
     unread: BTreeMap<SocketAddr, Vec<usize>>,
     points: Points,
@@ -85,7 +102,8 @@ impl Watch {
             private: spec.roles.iter().flat_map(|role| role.private.clone()).collect(),
             phase: Phase::Startup,
             sockets: Sockets::default(),
-            counts: BTreeMap::new(),
+            tallies: BTreeMap::new(),
+            is_new_step: false,
             unread: BTreeMap::new(),
             points: Points::default(),
             triggers,
@@ -107,6 +125,16 @@ impl Watch {
     /// Whether a line that a node logs now is a point.
     pub fn watches_logs(&self) -> bool {
         self.log_lines.is_some() && matches!(self.phase, Phase::Load { .. })
+    }
+
+    /// Whether a node has made a new step since this was last asked. Looking at its signals only
+    /// then is cheap, and still finds a handler that is installed for the length of one job.
+    pub fn take_new_step(&mut self) -> bool {
+        std::mem::take(&mut self.is_new_step)
+    }
+
+    pub fn note_sigterm_handler(&mut self, node: usize) {
+        self.points.with_sigterm_handler.insert(self.hosts[node].0.clone());
     }
 
     pub fn forget_socket(&mut self, socket: u64) {
@@ -182,7 +210,7 @@ impl Watch {
         let mut reaction = Reaction::GoOn;
         if let Some(point) = &point {
             let peer_role = self.roles.get(peer).map_or(CLIENTS, String::as_str);
-            let socket = Socket { transfer, peer, peer_role };
+            let socket = Socket { transfer, peer, peer_role, is_of_client: peer >= self.nodes };
             reaction = self.triggers.pass_point(host, point, Some(socket));
         }
         let action = point.as_ref().map(|point| &point.action);
@@ -205,15 +233,20 @@ impl Watch {
         };
         let at_ns = (now_ns - origin_ns) as u64;
         let mut point = Point { at_ns, node: self.hosts[node].0.clone(), action, peer, nth: 0 };
-        let count = self.counts.entry((node, point.name())).or_default();
-        *count += 1;
-        point.nth = *count;
+        let tally = self.tallies.entry((node, point.name())).or_default();
+        tally.count += 1;
+        point.nth = tally.count;
+        let is_after_break = at_ns - std::mem::replace(&mut tally.last_ns, at_ns) >= BREAK_NS;
         if matches!(self.phase, Phase::Finish { .. }) {
             if point.nth == 1 {
                 self.points.after_load.push(point);
+            } else if is_after_break && tally.breaks < BREAKS_MAX {
+                tally.breaks += 1;
+                self.points.after_break.push(point);
             }
             return None;
         }
+        self.is_new_step |= point.nth == 1;
         let is_log_line = matches!(point.action, Action::Log(_));
         let list = if is_log_line { &mut self.points.log_lines } else { &mut self.points.list };
         if list.len() < POINTS_MAX {

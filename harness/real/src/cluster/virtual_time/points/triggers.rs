@@ -2,11 +2,14 @@
 //!
 //! Most faults start at the point itself. A lost reply starts when the reply is received, which is
 //! later than a point that is its request or its answer.
+//!
+//! An `overlap` at the receipt of an input halts the node only until the other input is there too.
+//! Holding the first one up at that step would merely swap the two.
 
 use super::log_lines;
 use aftermath_core::faults::{ClusterEffect, Effect};
 use aftermath_core::hosts::{HostAt, HostFault};
-use aftermath_core::points::{Action, LOG_PREFIX, Message, Point, Side};
+use aftermath_core::points::{Action, LOG_PREFIX, Message, Point, Side, without_operation};
 use aftermath_core::workload::WorkloadPlan;
 use aftermath_lockstep::{Reaction, Transfer};
 use std::cell::LazyCell;
@@ -37,8 +40,7 @@ struct Trigger {
     window: Range<u64>,
     /// How often each node has made the step in the window.
     counts: BTreeMap<usize, u64>,
-    loses_reply: bool,
-    acts_on_call: bool,
+    effect: Effect,
     state: State,
 }
 
@@ -57,6 +59,8 @@ pub struct Passed {
     pub node: usize,
     /// The host at the other end of its socket.
     pub peer: Option<usize>,
+    /// The port of its own end; 0 if it has no socket.
+    pub port: u16,
 }
 
 /// The socket of a point that is a send or a receipt.
@@ -66,6 +70,8 @@ pub struct Socket<'a> {
     /// The host at the other end.
     pub peer: usize,
     pub peer_role: &'a str,
+    /// Whether that host is a client of the run, and no node.
+    pub is_of_client: bool,
 }
 
 /// A reply that is to be lost.
@@ -104,18 +110,33 @@ impl Triggers {
                 continue;
             }
             let peer = socket.map(|socket| socket.peer);
-            let passed = Passed { point: point.clone(), node, peer };
-            if trigger.acts_on_call {
-                trigger.state = State::Started(passed);
-                self.unreported.push_back(*number);
+            let port = socket.map_or(0, |socket| socket.transfer.local.port());
+            let passed = Passed { point: point.clone(), node, peer, port };
+            let is_input = socket.is_some_and(|it| it.is_of_client && !it.transfer.is_sent);
+            let is_request =
+                socket.is_some_and(|it| it.transfer.side == Side::Client && it.transfer.is_sent);
+            let halt = match trigger.effect {
+                Effect::Cluster(ClusterEffect::LoseReply) => {
+                    if let Some(reply) = socket.and_then(|it| reply_of(point, it.transfer)) {
+                        trigger.state = State::AwaitingReply(passed, reply);
+                    }
+                    continue;
+                }
+                effect if effect.fails_request() && !is_request => continue,
+                Effect::Cluster(ClusterEffect::LoseRequest) => Some(Reaction::DropAndHalt),
+                Effect::Cluster(ClusterEffect::Overlap) if is_input => Some(Reaction::Halt),
+                effect if effect.acts_on_call() => None,
+                _ => Some(Reaction::Halt),
+            };
+            trigger.state = State::Started(passed);
+            self.unreported.push_back(*number);
+            let Some(halt) = halt else {
                 self.on_call.push(*number);
-            } else if !trigger.loses_reply {
-                trigger.state = State::Started(passed);
-                self.unreported.push_back(*number);
-                self.halts.insert(*number, node);
-                reaction = Reaction::Halt;
-            } else if let Some(reply) = socket.and_then(|socket| reply_of(point, socket.transfer)) {
-                trigger.state = State::AwaitingReply(passed, reply);
+                continue;
+            };
+            self.halts.insert(*number, node);
+            if reaction != Reaction::DropAndHalt {
+                reaction = halt;
             }
         }
         reaction
@@ -179,9 +200,11 @@ impl Triggers {
 }
 
 /// The names under which a fault can wait for a point: with its peer, and with that peer's role.
+/// A request that names an operation also counts for the step of all requests to its path.
 fn names_of(point: &Point, socket: Option<Socket>) -> Vec<String> {
     let with_role = socket.map(|socket| point.action.name(Some(socket.peer_role)));
-    [point.name()].into_iter().chain(with_role).collect()
+    let names = [point.name()].into_iter().chain(with_role);
+    names.flat_map(|name| [without_operation(&name), Some(name)]).flatten().collect()
 }
 
 impl Trigger {
@@ -198,8 +221,7 @@ impl Trigger {
             nth,
             window: during.unwrap_or(0..u64::MAX),
             counts: BTreeMap::new(),
-            loses_reply: fault.settings.effect() == Effect::Cluster(ClusterEffect::LoseReply),
-            acts_on_call: fault.settings.effect().acts_on_call(),
+            effect: fault.settings.effect(),
             state: State::Waiting,
         })
     }

@@ -1,0 +1,63 @@
+//! The files in the folder of a stand-in that are about its errors. The fault `error-reply` orders
+//! one through such a file, and the stand-in lists the keys that it has refused in another.
+
+use aftermath_core::application::RefusedKey;
+use std::fs::{self, File};
+use std::io::{self, ErrorKind, Write};
+use std::path::{Path, PathBuf};
+
+const REFUSED_KEYS: &str = "refused-keys.jsonl";
+
+const BEFORE_EFFECT: &str = "before its effect";
+const AFTER_EFFECT: &str = "after its effect";
+
+/// An error for the next call on one connection.
+pub struct OrderedError(PathBuf);
+
+impl OrderedError {
+    /// The one for the connection whose caller has this port, at the stand-in with this folder.
+    pub fn at(folder: &Path, port: u16) -> OrderedError {
+        OrderedError(folder.join(format!("error-for-port-{port}")))
+    }
+
+    /// # Errors
+    /// If the folder cannot be written.
+    pub fn give(&self, is_after_effect: bool) -> io::Result<()> {
+        fs::write(&self.0, if is_after_effect { AFTER_EFFECT } else { BEFORE_EFFECT })
+    }
+
+    /// Whether the order has been given, and no call has met it yet.
+    pub fn is_open(&self) -> bool {
+        self.0.exists()
+    }
+
+    /// Removes the order, and returns whether it is for after the effect; `None` if there is none.
+    pub fn take(&self) -> Option<bool> {
+        let text = fs::read_to_string(&self.0).ok()?;
+        fs::remove_file(&self.0).ok()?;
+        Some(text == AFTER_EFFECT)
+    }
+}
+
+pub(super) fn add_refused_key(folder: &Path, call: &str, was_in_flight: bool) -> io::Result<()> {
+    let line = serde_json::to_string(&(call, was_in_flight))? + "\n";
+    let mut file = File::options().create(true).append(true).open(folder.join(REFUSED_KEYS))?;
+    file.write_all(line.as_bytes())
+}
+
+/// The calls that the stand-in with this folder and this role has refused because of their keys.
+///
+/// # Errors
+/// If their file exists and cannot be read.
+pub fn refused_keys(folder: &Path, server: &str) -> io::Result<Vec<RefusedKey>> {
+    let text = match fs::read_to_string(folder.join(REFUSED_KEYS)) {
+        Err(error) if error.kind() == ErrorKind::NotFound => return Ok(Vec::new()),
+        text => text?,
+    };
+    // A fault of the stand-in may have cut a line.
+    let lines = text.lines().filter_map(|line| serde_json::from_str(line).ok());
+    let server = || server.to_string();
+    Ok(lines
+        .map(|(call, was_in_flight)| RefusedKey { server: server(), call, was_in_flight })
+        .collect())
+}

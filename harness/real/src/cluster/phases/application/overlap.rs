@@ -1,0 +1,140 @@
+//! Sends the other input of the fault `overlap`, while the simulator holds the current one up.
+//!
+//! ```text
+//!  held    ──── step ······· held up ·······▶ ──── answer
+//!  rival           ──── answer, or a wait for a lock ────▶
+//!  losers                                                  sent again, one after the other
+//!  others  ································ wait ········································▶
+//! ```
+//!
+//! The hold ends by time and never by the rival's answer, because a correct program makes the rival
+//! wait. Only these two overlap, so there are just two serial orders to compare with.
+
+use super::ask::{SENDER, ask_program};
+use super::inputs::Sender;
+use super::progress::Progress;
+use crate::cluster::builtin::requests::{Delivery, Request};
+use crate::cluster::threads::sleep_until;
+use crate::error::{Error, Result};
+use aftermath_core::application::{Destination, Overlapped, Sent};
+use aftermath_core::faults::Rival;
+use std::thread::{self, sleep};
+use std::time::{Duration, Instant};
+
+const POLL: Duration = Duration::from_millis(20);
+
+/// Two runs of a script may share a temporary file. So the second waits for this long, by when the
+/// first has either finished or is waiting for the application.
+const SCRIPT_HEAD_START: Duration = Duration::from_millis(5);
+
+/// Starts the rival of the fault with this number, and returns when it is about to be sent.
+pub fn start(progress: &'static Progress, fault: usize) -> Result<()> {
+    let run = progress.run;
+    let hold_end =
+        Instant::now() + Duration::from_nanos(run.plan.faults[fault].for_ns.unwrap_or(0));
+    let Some(pair) = claim(progress, fault) else { return Ok(()) };
+    ask_program::<()>(run, &run.clients[SENDER].spare, Request::UseOtherNodes)?
+        .map_err(Error::Harness)?;
+    thread::spawn(move || {
+        if let Err(error) = send_both(progress, pair, hold_end) {
+            run.abort(error);
+        }
+        let mut turns = progress.turns.lock();
+        turns.is_overlapping = false;
+        turns.overlap_end = Some(Instant::now());
+    });
+    Ok(())
+}
+
+/// Chooses the two messages, and makes the others wait; `None` if there are no two.
+fn claim(progress: &Progress, fault: usize) -> Option<Overlapped> {
+    let Progress { run, application, plan, .. } = progress;
+    let mut turns = progress.turns.lock();
+    let held = turns.current?;
+    let planned = plan.sends.iter().chain(&plan.probe).map(|send| send.message);
+    let mut unsent = planned.filter(|message| !turns.begun.contains(message));
+    let rival = match run.plan.faults[fault].settings.rival()? {
+        Rival::Copy => Some(held),
+        Rival::Next => unsent.next(),
+        Rival::Named(id) => unsent.find(|message| application.messages[*message].id == id),
+    };
+    let Some(rival) = rival.filter(|_| !turns.is_overlapping) else {
+        run.doubt(format!(
+            "the `overlap` of fault {} sent no other input, because that had been sent before, or \
+             two inputs were overlapping already",
+            fault + 1
+        ));
+        return None;
+    };
+    turns.is_overlapping = true;
+    turns.begun.insert(rival);
+    let pair = Overlapped { fault, held, rival, was_answered: !turns.is_in_flight };
+    let mut recorded = run.recorded.lock();
+    recorded.application.overlaps.push(pair);
+    if plan.probe.is_some_and(|probe| probe.message == rival) {
+        recorded.application.probe_ns = Some(run.now_ns());
+    }
+    let [held, rival] = [held, rival].map(|message| &application.messages[message].id);
+    let other = if held == rival { "its copy" } else { rival };
+    recorded.faults[fault].effects.push(format!("{held} overlapped with {other}"));
+    Some(pair)
+}
+
+fn send_both(progress: &'static Progress, pair: Overlapped, hold_end: Instant) -> Result<()> {
+    let Progress { run, plan, .. } = progress;
+    let sender = Sender::spare(progress);
+    if matches!(sender.input_of(pair.rival).destination, Destination::Command(_)) {
+        sleep(SCRIPT_HEAD_START);
+    }
+    let delivery = sender.attempt(pair.rival, false)?;
+    let was_delivered = !matches!(delivery, Delivery::NotDelivered(_));
+    let first_attempt = outcome(delivery, run.now_ns());
+    sleep_until(hold_end);
+    while progress.turns.lock().is_in_flight {
+        sleep(POLL);
+    }
+    add(&mut run.recorded.lock().application.sent[pair.rival], first_attempt);
+
+    let mut messages = vec![pair.held, pair.rival];
+    messages.dedup();
+    for message in messages {
+        let sent = run.recorded.lock().application.sent[message].clone();
+        let is_settled =
+            sent.acknowledged_ns.is_some() || sent.is_rejected && plan.rejected.contains(&message);
+        let may_repeat =
+            sender.input_of(message).resends || message == pair.rival && !was_delivered;
+        if !is_settled && may_repeat {
+            let later = sender.deliver(message, Duration::from_nanos(plan.quiet_ns))?;
+            add(&mut run.recorded.lock().application.sent[message], later);
+        }
+    }
+    Ok(())
+}
+
+/// What is known of a message after one attempt.
+fn outcome(delivery: Delivery, now_ns: u64) -> Sent {
+    let nothing = Sent::default();
+    match delivery {
+        Delivery::Acknowledged => Sent { acknowledged_ns: Some(now_ns), ..nothing },
+        Delivery::NotDelivered(why) => Sent { error: Some(why), ..nothing },
+        Delivery::Rejected(why) | Delivery::Conflict(why) => {
+            Sent { is_rejected: true, error: Some(why), ..nothing }
+        }
+        Delivery::Unknown(why) => Sent { unknown: 1, error: Some(why), ..nothing },
+    }
+}
+
+/// Adds further attempts of a message. It is acknowledged if any of them is.
+fn add(sent: &mut Sent, further: Sent) {
+    let (decisive, other) = match sent.acknowledged_ns {
+        Some(_) => (sent.clone(), further),
+        None => (further, sent.clone()),
+    };
+    *sent = Sent {
+        unknown: decisive.unknown + other.unknown + u32::from(other.acknowledged_ns.is_some()),
+        earlier_rejections: decisive.earlier_rejections
+            + other.earlier_rejections
+            + u32::from(other.is_rejected),
+        ..decisive
+    };
+}
