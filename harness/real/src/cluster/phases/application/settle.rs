@@ -7,6 +7,7 @@
 //! |---|---|
 //! | the outputs have all rows of the reference run, and the servers hold nothing unusual | the quiet time |
 //! | a row is missing, or a server holds something unusual | the drain time |
+//! | after a short drain time, a row would count as lost, or a node keeps failing | the default drain time |
 //! | something keeps changing | several drain times, and then the run shows nothing |
 
 use super::ask::{SENDER, ask_patiently};
@@ -18,7 +19,7 @@ use crate::cluster::node::{FAILURES_MAX, Node};
 use crate::cluster::phases::operator;
 use crate::cluster::threads::sleep_until;
 use crate::error::{Error, Result};
-use aftermath_core::application::{Output, OutputLog};
+use aftermath_core::application::{ApplicationPlan, Observation, Output, OutputLog};
 use aftermath_core::hosts::{Exit, HostEnd};
 use aftermath_core::servers::Holdings;
 use aftermath_core::workload::LongOutage;
@@ -29,6 +30,9 @@ use std::time::{Duration, Instant};
 /// A reference run takes its inputs for done when each output has changed, and then none has for
 /// this long.
 const WORK_PAUSE: Duration = Duration::from_secs(15);
+
+/// A node that has run for this long since its last failure does not fail at every start.
+const HAS_STARTED_AFTER: Duration = Duration::from_secs(2);
 
 /// A run waits for at most so many drain times, and a reference run for so many quiet times.
 const WAITS_MAX: u32 = 4;
@@ -65,9 +69,15 @@ fn await_quiet(progress: &Progress, time: Duration, limit: Instant) -> bool {
 pub fn settle(progress: &Progress) -> Result<()> {
     let run = progress.run;
     sleep_until(run.instant(progress.plan.min_length_ns));
-    let is_settled = await_rows(progress)?;
+    let drain_ns =
+        if progress.plan.is_reference { progress.plan.quiet_ns } else { run.plan.drain_ns };
+    let is_settled = await_rows(progress, Duration::from_nanos(drain_ns))?;
+    let mut quiet_for = progress.quiet_for();
+    if is_settled && needs_confirmation(progress) {
+        quiet_for = confirm(progress)?;
+    }
     progress.is_over.store(true, Ordering::SeqCst);
-    let quiet_for_ns = is_settled.then(|| progress.quiet_for().as_nanos() as u64);
+    let quiet_for_ns = is_settled.then_some(quiet_for.as_nanos() as u64);
     let log_endings = progress.log_endings(&[]);
     check_nodes(progress);
     let observation = &mut run.recorded.lock().application;
@@ -76,12 +86,55 @@ pub fn settle(progress: &Progress) -> Result<()> {
     Ok(())
 }
 
+/// Whether the run would accuse a program that may only be slower than its `drain_within`. Work that
+/// a server still holds accuses nobody.
+fn needs_confirmation(progress: &Progress) -> bool {
+    let Progress { run, plan, .. } = progress;
+    if !run.spec.deterministic || plan.is_reference || run.plan.drain_ns >= LongOutage::AMPLE_NS {
+        return false;
+    }
+    if run.nodes.iter().any(is_failing) {
+        return true;
+    }
+    let observation = &run.recorded.lock().application;
+    observation.holdings.beyond(&plan.normal_holdings).is_empty()
+        && distance_from_goals(plan, observation) > 0
+}
+
+/// Whether a node has failed since the faults healed, and has not shown since that it can run.
+fn is_failing(node: &Node) -> bool {
+    let has_lasted = node.running().is_some_and(|it| it.life.from.elapsed() >= HAS_STARTED_AFTER);
+    node.failures_in_a_row() > 0 && !has_lasted
+}
+
+/// Waits as long as a run does by default, and returns for how long all was quiet in the end. Unless a
+/// missing row comes, the earlier rows stay the result: the wait may have let others expire.
+fn confirm(progress: &Progress) -> Result<Duration> {
+    let Progress { run, plan, .. } = progress;
+    let earlier = run.recorded.lock().application.clone();
+    let begun = progress.last_activity();
+    let is_settled = await_rows(progress, Duration::from_nanos(LongOutage::AMPLE_NS))?;
+    let later = run.recorded.lock().application.clone();
+    if distance_from_goals(plan, &later) < distance_from_goals(plan, &earlier) {
+        run.note("rows came later than `drain_within`, and the run waited for them".to_string());
+        if !is_settled {
+            run.doubt("the outputs kept changing after those late rows".to_string());
+        }
+        return Ok(progress.quiet_for());
+    }
+    run.recorded.lock().application = earlier;
+    Ok(begun.elapsed())
+}
+
+fn distance_from_goals(plan: &ApplicationPlan, observation: &Observation) -> u64 {
+    let outputs = observation.outputs.iter().zip(&plan.goals);
+    outputs.filter_map(|(log, goal)| Some(goal.as_ref()?.distance(&log.rows))).sum()
+}
+
 /// Returns whether all became quiet before the limit.
-fn await_rows(progress: &Progress) -> Result<bool> {
+fn await_rows(progress: &Progress, drain: Duration) -> Result<bool> {
     let run = progress.run;
     let quiet = Duration::from_nanos(progress.plan.quiet_ns);
-    let drain =
-        if progress.plan.is_reference { quiet } else { Duration::from_nanos(run.plan.drain_ns) };
     let limit = Instant::now() + drain * WAITS_MAX;
     let mut work = None;
     loop {
@@ -95,7 +148,8 @@ fn await_rows(progress: &Progress) -> Result<bool> {
             progress.note_activity();
         }
         let is_usual = holdings.as_ref().is_ok_and(|holdings| !holdings.is_unusual(normal));
-        let needed = if is_usual && has_met_goals(progress) { quiet } else { drain };
+        let is_done = is_usual && has_met_goals(progress) && !run.nodes.iter().any(is_failing);
+        let needed = if is_done { quiet } else { drain };
         let quiet_for = progress.quiet_for();
         if quiet_for >= needed || !is_in_time {
             match holdings {
@@ -104,7 +158,7 @@ fn await_rows(progress: &Progress) -> Result<bool> {
             }
             return Ok(quiet_for >= needed);
         }
-        sleep(quiet.min(needed - quiet_for));
+        sleep(quiet.max(quiet_for / 2).min(needed - quiet_for));
     }
 }
 
