@@ -49,6 +49,8 @@ pub enum Variation {
     /// The same copies, with this message last before the probe, as if a crash had put it back into
     /// its queue.
     Requeued(Vec<u32>, usize),
+    /// The same copies, with all messages in this order, as if two had not overlapped.
+    Serial(Vec<u32>, Vec<usize>),
     /// The run lasts this long, ns, which shows what the passing of time alone changes.
     Longer(Nanos),
 }
@@ -120,6 +122,12 @@ pub fn reference(
         }
         Variation::Requeued(copies, message) => {
             requeue(&mut own.sends, *message);
+            set_copies(own, copies);
+        }
+        Variation::Serial(copies, order) => {
+            for (send, message) in own.sends.iter_mut().chain(&mut own.probe).zip(order) {
+                send.message = *message;
+            }
             set_copies(own, copies);
         }
         Variation::Longer(length_ns) => own.min_length_ns = *length_ns,

@@ -8,7 +8,8 @@ use super::references::final_rows;
 use super::wording;
 use aftermath_core::application::cells::BESIDE;
 use aftermath_core::application::lists::is_within;
-use aftermath_core::application::{Output, Sent};
+use aftermath_core::application::{Output, RefusedKey, Sent};
+use aftermath_core::workload::Recorded;
 use aftermath_record::words::list;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -193,4 +194,18 @@ fn remedy(output: &Output, compared: &Compared) -> Option<String> {
     Some(format!(
         "if {column} in {name} {condition} after a fault, write `ignore = [\"{column}\"]`"
     ))
+}
+
+/// "bank answered 409 to POST /charges, …", if a stand-in has refused a call because of its key.
+pub fn refused_key(run: &Recorded) -> Option<String> {
+    let RefusedKey { server, call, was_in_flight } = run.application.refused_keys.first()?;
+    Some(if *was_in_flight {
+        format!(
+            "{server} answered 409 to {call}, since a call with its idempotency key was in flight"
+        )
+    } else {
+        format!(
+            "{server} answered 422 to {call}, since another request had used its idempotency key"
+        )
+    })
 }

@@ -23,6 +23,10 @@ pub struct Comparison<'a> {
     pub has_parallel_nodes: bool,
     /// The messages that the reference runs send last.
     pub late: &'a [usize],
+    /// The order in which they send all messages; it is empty for the order of the scenario.
+    pub order: &'a [usize],
+    /// Whether the inputs can have been handled in no other order, which then excuses nothing.
+    pub has_known_order: bool,
 }
 
 /// The differences of one output that nothing explains.
@@ -56,6 +60,11 @@ impl Comparison<'_> {
 
     /// The reference run that sends each message so often.
     pub fn with_copies(&self, copies: &[u32]) -> Result<Arc<Recorded>, String> {
+        if !self.order.is_empty() {
+            let mut order = self.order.to_vec();
+            order.sort_by_key(|message| self.late.contains(message));
+            return (self.references)(&Variation::Serial(copies.to_vec(), order));
+        }
         if !self.late.is_empty() {
             return (self.references)(&Variation::Late(copies.to_vec(), self.late.to_vec()));
         }
@@ -63,6 +72,19 @@ impl Comparison<'_> {
             return Ok(Arc::clone(&self.expectation.plain));
         }
         (self.references)(&Variation::Copies(copies.to_vec()))
+    }
+
+    /// The violations in the results of these outputs.
+    pub fn violations_in(&self, group: &[usize], explained: &Explained) -> usize {
+        let each = group.iter().zip(&explained.outputs);
+        each.map(|(output, compared)| compared.differences.violations(&self.outputs()[*output]))
+            .sum()
+    }
+
+    /// Whether those results have neither a violation nor a doubt.
+    pub fn is_right(&self, group: &[usize], explained: &Explained) -> bool {
+        self.violations_in(group, explained) == 0
+            && explained.outputs.iter().all(|compared| compared.doubt.is_none())
     }
 
     pub fn violations(&self, group: &[usize], differences: &[Differences]) -> usize {

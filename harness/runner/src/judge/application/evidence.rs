@@ -4,7 +4,7 @@ use super::expectation::Expectation;
 use super::wording;
 use crate::judge::history::ended;
 use crate::judge::status::{AfterHealing, Evidence};
-use aftermath_core::application::OutputLog;
+use aftermath_core::application::{OutputLog, RefusedKey};
 use aftermath_core::cluster::ClusterSpec;
 use aftermath_core::workload::{LongOutage, Recorded};
 use aftermath_record::words::{list, time};
@@ -28,27 +28,25 @@ pub fn is_pending(run: &Recorded, expectation: &Expectation) -> bool {
 pub fn collect(spec: &ClusterSpec, run: &Recorded, expectation: &Expectation) -> Evidence {
     let observation = &run.application;
     let held: Vec<String> = held_work(run, expectation).into_iter().map(|(_, what)| what).collect();
-    let stuck = observation.quiet_for_ns.filter(|_| !held.is_empty()).map(|quiet_ns| {
-        format!(
-            "work is stuck: the servers still held {}, and nothing had moved for {}; if it is \
-             redelivered later, raise `drain_within`, and if it is not pending work, add its name \
-             to `not_pending` of the server or the SQLite output",
-            list(held),
-            time(quiet_ns as f64)
-        )
-    });
+    let after_healing = after_healing(spec, run, &expectation.plain);
+    let stuck = match observation.quiet_for_ns {
+        Some(quiet_ns) if !held.is_empty() => Some(stuck(spec, run, held, quiet_ns)),
+        _ => None,
+    };
+    let views = &expectation.shape.views;
+    let without_view = views.iter().find_map(|view| view.clone().err());
     let acknowledged = observation.sent.iter().filter(|sent| sent.acknowledged_ns.is_some());
     Evidence {
         harness_failure: None,
         cut_at_limit: None,
         system_failures: run.ended.iter().map(|end| ended(run, end)).collect(),
-        reference_problem: expectation.shape.views.iter().find_map(|view| view.clone().err()),
+        reference_problem: reused_key(&expectation.plain).or(without_view),
         reference_is_partial: false,
         is_history: false,
         accepted: acknowledged.count() as u64,
         rejection: observation.sent.iter().find_map(|sent| sent.error.clone()),
         delivered: observation.outputs.iter().map(|log| log.rows.len() as u64).sum(),
-        after_healing: after_healing(spec, run, &expectation.plain),
+        after_healing,
         pending: observation
             .quiet_for_ns
             .is_none()
@@ -56,6 +54,42 @@ pub fn collect(spec: &ClusterSpec, run: &Recorded, expectation: &Expectation) ->
         stuck,
         undecided: run.doubts.clone(),
     }
+}
+
+/// Why work that no longer moves leaves a run without a verdict, and how to get one.
+fn stuck(spec: &ClusterSpec, run: &Recorded, held: Vec<String>, quiet_ns: Nanos) -> String {
+    let is_at = |node: &str| held.iter().any(|what| what.ends_with(&format!(" at {node}")));
+    let place = match spec.nodes().find(|(node, _)| is_at(node)) {
+        Some((_, role)) if role.server.as_ref().is_some_and(|it| it.pending.is_some()) => {
+            format!("[servers.{}] in place of `pending`", role.name)
+        }
+        Some((_, role)) => format!("[servers.{}]", role.name),
+        None => "the output that reads this file".to_string(),
+    };
+    let has_faults = run.faults.iter().any(|fault| fault.at.is_some());
+    let judgement = if has_faults { "; this is probably a bug, but" } else { ", but" };
+    let longer = if quiet_ns < LongOutage::AMPLE_NS {
+        "raise `drain_within` to wait for that, or "
+    } else {
+        ""
+    };
+    format!(
+        "work is stuck: the servers still held {}, and nothing had moved for {}{judgement} a longer \
+         timeout may yet free it; {longer}write `not_pending = [\"*\"]` in {place} to count it as lost",
+        list(held),
+        time(quiet_ns as f64)
+    )
+}
+
+/// A call that a stand-in refuses in every run is missing from the reference too.
+fn reused_key(plain: &Recorded) -> Option<String> {
+    let refused = plain.application.refused_keys.iter().find(|it| !it.was_in_flight)?;
+    let RefusedKey { server, call, .. } = refused;
+    Some(format!(
+        "even without a fault, {server} refused {call}, since another request had used its \
+         idempotency key; this is probably a bug, and if not, write `lenient = true` in \
+         [servers.{server}]"
+    ))
 }
 
 /// Whether the last input, which was held back until the faults had healed, was handled as it is

@@ -83,7 +83,9 @@ impl Excuses<'_> {
                 && (found.wrong.iter().any(is_set) || !found.unexpected.is_empty())
         };
         let Some(fault_ns) = run.faults.iter().filter_map(|fault| fault.at).min() else { return };
-        if !self.group.iter().zip(&*outputs).any(has_other_values) {
+        if self.comparison.has_known_order
+            || !self.group.iter().zip(&*outputs).any(has_other_values)
+        {
             return;
         }
         // The last message is the probe, which comes after every fault.
@@ -123,7 +125,9 @@ impl Excuses<'_> {
 
     /// Returns whether it took back a difference.
     fn excuse_order(&self, number: usize, found: &mut Differences) -> Result<bool, String> {
-        if !may_be_by_order(&self.comparison.outputs()[number], found) {
+        if self.comparison.has_known_order
+            || !may_be_by_order(&self.comparison.outputs()[number], found)
+        {
             return Ok(false);
         }
         let plain = self.rows(number, &self.comparison.expectation.plain);

@@ -13,6 +13,7 @@
 //! | Which rows must share a generated value? | `links` |
 //! | Which inputs may have taken effect, and how often? | `copies` |
 //! | Does one run without faults explain all outputs? | `explanation` |
+//! | In which order did two inputs that overlapped take effect? | `overlaps` |
 //! | Does anything but the fault explain a difference? | `excuses` |
 //! | In which order are those asked? | `procedure`, with `comparison` |
 //! | What does a difference mean for the inputs? | `causes`, with `mentions` |
@@ -36,6 +37,7 @@ mod explanation;
 mod links;
 mod mentions;
 mod output;
+mod overlaps;
 mod procedure;
 mod references;
 mod row_files;
@@ -105,6 +107,8 @@ pub fn record(judged: &ApplicationRun, id: RunId) -> Record {
                 has_same_clock,
                 has_parallel_nodes: spec.roles.iter().any(|role| role.count > 1),
                 late: &[],
+                order: &[],
+                has_known_order: false,
             };
             let (outputs, mut doubts) = judge_outputs(&comparison, &faults, &mut section);
             doubts.retain(|doubt| evidence.reference_problem.as_ref() != Some(doubt));
@@ -120,6 +124,11 @@ pub fn record(judged: &ApplicationRun, id: RunId) -> Record {
             section.quiet_ns = recorded.application.quiet_for_ns.unwrap_or(0);
             section.cost = cost::of_inputs(spec, expectation);
             add_outputs(&mut history, &mut section, outputs, faults.len());
+            if history.violations().next().is_none() {
+                history.notes.extend(overlaps::note(&comparison));
+            } else {
+                section.causes.extend(causes::refused_key(recorded));
+            }
             evidence
         }
         Err(why) => {
@@ -223,7 +232,7 @@ fn judge_outputs(
     groups.extend(Some(together).filter(|group| !group.is_empty()));
     let mut doubts = Vec::new();
     for group in groups {
-        match comparison.explain(&group) {
+        match overlaps::explain(comparison, &group) {
             Ok(explained) => {
                 let each = group.into_iter().zip(explained.outputs);
                 results.extend(each.map(|(number, compared)| judge(number, Ok(compared))));

@@ -32,12 +32,7 @@ impl Comparison<'_> {
     /// # Errors
     /// Returns why a reference run that it needs has no result.
     pub fn explain(&self, group: &[usize]) -> Result<Explained, String> {
-        let is_right = |explained: &Explained| {
-            group.iter().zip(&explained.outputs).all(|(number, compared)| {
-                compared.doubt.is_none()
-                    && compared.differences.violations(&self.outputs()[*number]) == 0
-            })
-        };
+        let is_right = |explained: &Explained| self.is_right(group, explained);
         let in_order = self.explain_in_one_order(group)?;
         // A refused input may have taken effect only when it was sent again, after all others.
         let sent = self.run.application.sent.iter().enumerate();

@@ -14,6 +14,8 @@ use aftermath_record::record::{Fault, Time};
 use aftermath_systems::protocol::Nanos;
 use std::collections::{BTreeMap, BTreeSet};
 
+const OVERLAP: &str = "overlap";
+
 /// One output in a run and in the plain reference run.
 pub struct Timing<'a> {
     pub view: &'a View,
@@ -50,6 +52,11 @@ impl Timing<'_> {
         let ends_in_loss = expected.last().is_some_and(|row| row.fate == Fate::Lost);
         let mut times = Vec::new();
         for (fault, disruption) in faults.iter().zip(disruptions) {
+            // The inputs wait for an overlap, so their rows are late although nothing is down.
+            if fault.kind == OVERLAP {
+                times.push(Times::default());
+                continue;
+            }
             // That no row was late says nothing if none was due.
             let was_due = expected.iter().any(|row| row.due >= fault.at_ns + self.period_ns);
             let or_zero = |time| if time == Time::None && was_due { Time::Ns(0) } else { time };

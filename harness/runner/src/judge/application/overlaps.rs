@@ -1,0 +1,134 @@
+//! Judges a run in which two inputs overlapped. It must equal a run that gets them one after the
+//! other, in either order, and one order must explain all outputs.
+//!
+//! Only those two can have changed places if the held one was still unanswered, or if the application
+//! finishes each input before the next is due. A worker that lags behind may have been held up in an
+//! earlier input, so there a difference that depends on the order is still [excused](super::excuses).
+
+use super::comparison::{Comparison, Explained};
+use super::references::final_rows;
+use aftermath_core::application::{Overlapped, Row};
+use aftermath_systems::protocol::Nanos;
+use std::collections::BTreeSet;
+
+/// Each pair doubles the orders, so only so many pairs of a run are also tried the other way round.
+const SWAPPED_MAX: usize = 3;
+
+const NO_COMMON_ROW: &str = "the two inputs that overlapped change no row of an output in common, so \
+    a race between different inputs may not show; give some inputs the same account, item or key";
+
+/// Explains the outputs with these indices, by whichever serial order fits.
+///
+/// # Errors
+/// Returns why a reference run has no result, unless another order explains the run.
+pub fn explain(comparison: &Comparison, group: &[usize]) -> Result<Explained, String> {
+    let pairs = &comparison.run.application.overlaps;
+    let Some(first) = pairs.first() else { return comparison.explain(group) };
+    // An order that the inputs were accepted in is the user's to demand.
+    let is_ordered = group.iter().any(|number| comparison.outputs()[*number].is_ordered);
+    let may_swap = |pair: &Overlapped| !(pair.was_answered && is_ordered);
+    let has_known_order = pairs.len() == comparison.run.faults.len()
+        && pairs.len() <= SWAPPED_MAX
+        && pairs
+            .iter()
+            .all(|pair| may_swap(pair) && (!pair.was_answered || keeps_up(comparison, pair.held)));
+    let mut results = Vec::new();
+    for order in serial_orders(comparison.application.messages.len(), pairs, may_swap) {
+        let order = if order.is_sorted() { &[][..] } else { &order };
+        match (Comparison { order, has_known_order, ..*comparison }).explain(group) {
+            Ok(explained) if comparison.is_right(group, &explained) => return Ok(explained),
+            result => results.push(result),
+        }
+    }
+    let results: Vec<Explained> = results.into_iter().collect::<Result<_, _>>()?;
+    let fits_some_order = |(place, number): (usize, &usize)| {
+        let output = &comparison.outputs()[*number];
+        results.iter().any(|result| result.outputs[place].differences.violations(output) == 0)
+    };
+    let is_mixed = group.iter().enumerate().all(fits_some_order);
+    let nearest = results.into_iter().min_by_key(|result| comparison.violations_in(group, result));
+    let mut nearest = nearest.expect("there is an order");
+    if first.held != first.rival
+        && pairs.len() == 1
+        && comparison.violations_in(group, &nearest) > 0
+    {
+        let [held, rival] =
+            [first.held, first.rival].map(|it| &comparison.application.messages[it].id);
+        if is_mixed {
+            nearest.causes.push(format!(
+                "{held} came before {rival} in some outputs, and after it in others"
+            ));
+            let remedy = "if the outputs need not agree on that, write `independent = true` in one";
+            nearest.remedies.push(remedy.to_string());
+        } else if may_swap(first) {
+            nearest.causes.push(format!("{held} and {rival} give this in neither order"));
+        }
+    }
+    Ok(nearest)
+}
+
+/// The orders of all messages in which each rival comes right after its held message, or right before.
+fn serial_orders(
+    messages: usize,
+    pairs: &[Overlapped],
+    may_swap: impl Fn(&Overlapped) -> bool,
+) -> Vec<Vec<usize>> {
+    let mut orders = vec![Vec::from_iter(0..messages)];
+    for (number, pair) in pairs.iter().filter(|pair| pair.held != pair.rival).enumerate() {
+        let offsets: &[usize] = if may_swap(pair) && number < SWAPPED_MAX { &[1, 0] } else { &[1] };
+        let moved = |order: &Vec<usize>, offset: usize| {
+            let mut order = order.clone();
+            order.retain(|message| *message != pair.rival);
+            let held = order.iter().position(|message| *message == pair.held);
+            order.insert(held.expect("it was sent") + offset, pair.rival);
+            order
+        };
+        orders =
+            orders.iter().flat_map(|order| offsets.iter().map(|it| moved(order, *it))).collect();
+    }
+    orders
+}
+
+/// The rows of an output that the plain run showed after one message, and before the next.
+fn rows_after<'c>(comparison: &'c Comparison, output: usize, message: usize) -> Vec<&'c Row> {
+    let plain = &comparison.expectation.plain;
+    let sent_ns = |message: usize| {
+        let id = Some(comparison.application.messages.get(message)?.id.as_str());
+        let attempt = plain.history.iter().find(|attempt| attempt.call.value.as_text() == id);
+        attempt.map(|attempt| attempt.invoked_ns)
+    };
+    let period = sent_ns(message).unwrap_or(0) + 1..sent_ns(message + 1).unwrap_or(Nanos::MAX);
+    let changes = plain.application.outputs[output].changes.iter();
+    changes
+        .filter(|change| period.contains(&change.at_ns))
+        .flat_map(|change| &change.rows)
+        .collect()
+}
+
+/// Whether each message up to this one shows in all outputs before the next is sent.
+fn keeps_up(comparison: &Comparison, last: usize) -> bool {
+    let mut outputs = comparison.outputs().iter().enumerate();
+    outputs.all(|(number, output)| {
+        output.must_be_empty()
+            || (0..=last).all(|message| !rows_after(comparison, number, message).is_empty())
+    })
+}
+
+/// Says so if two different inputs overlapped, and the outputs show no data that both have touched.
+pub fn note(comparison: &Comparison) -> Option<String> {
+    let pair = comparison.run.application.overlaps.iter().find(|pair| pair.held != pair.rival)?;
+    let mut views = comparison.expectation.shape.views.iter().enumerate();
+    let has_common_row = views.any(|(number, view)| {
+        let Ok(view) = view else { return false };
+        let keys = |rows: Vec<Row>| BTreeSet::from_iter(rows.iter().map(|row| view.key_of(row)));
+        let [held, rival] = [pair.held, pair.rival].map(|message| {
+            let rows: Vec<Row> =
+                rows_after(comparison, number, message).into_iter().cloned().collect();
+            keys(view.reduce(&rows))
+        });
+        // Without a key, a row that a later input changes is one that does not stay.
+        let lasting = keys(view.reduce(final_rows(&comparison.expectation.plain, number)));
+        !held.is_disjoint(&rival) || !held.is_subset(&lasting)
+    });
+    (!has_common_row).then(|| NO_COMMON_ROW.to_string())
+}
