@@ -5,6 +5,8 @@
 //! | `project` | a user's folder, in which the tests run the program |
 //! | `template` | the shop of `aftermath init app`, and its sweep from pytest and the GitHub Action |
 //! | `consumer` | redeliveries, downtime, the order of starts, and secrets |
+//! | `races` | requests that overlap |
+//! | `production` | calls that fail, deploys, late steps, and slow or dead programs |
 //! | `refusals` | inputs that are refused after a crash |
 //! | `unwatched` | outputs that miss data, and discovered ones |
 //! | `recipe` | the cache of a recipe's data |
@@ -14,7 +16,9 @@
 mod consumer;
 mod mistakes;
 mod orders;
+mod production;
 mod project;
+mod races;
 mod recipe;
 mod refusals;
 mod template;

@@ -50,6 +50,21 @@ impl Project {
         Project { folder }
     }
 
+    /// One file of `programs/`, and this scenario as `app.toml`.
+    pub fn of_program(name: &str, scenario: &str) -> Project {
+        let folder = Scratch::new("app");
+        folder.write(name, text_of(&format!("tests/applications/processes/programs/{name}")));
+        folder.write("app.toml", scenario);
+        Project { folder }
+    }
+
+    /// The record of one run of `app.toml`.
+    pub fn run_once(&self) -> Record {
+        let ran = self.aftermath(&["run", "app.toml", "--seeds", "0..1"]);
+        assert!(!ran.stderr.contains("error"), "{}", ran.stderr);
+        self.records().remove(0)
+    }
+
     /// Replaces a text that a file has exactly once.
     #[track_caller]
     pub fn edit(&self, file: &str, old: &str, new: &str) {

@@ -103,10 +103,14 @@ pub fn mebibytes(text: &str) -> Result<u64, String> {
     text.parse().or_else(|_| parse_size(text).map(|bytes| bytes.div_ceil(1 << 20)))
 }
 
+/// The faults that only the sweep of a cluster or an application can inject.
+pub const FAULTS_OF_CLUSTERS: [&str; 5] =
+    ["lost-reply", "lost-request", "error-reply", "overlap", "process-stop"];
+
 /// The names of the faults that a sweep of strategies, of a service or of a cluster can inject.
 pub fn swept_faults() -> impl TypedValueParser<Value = &'static str> {
     let kinds = FAULTS.into_iter().chain([FaultKind::PowerLoss]);
-    let names = kinds.map(|kind| aftermath_core::faults::of(kind).name).chain(["lost-reply"]);
+    let names = kinds.map(|kind| aftermath_core::faults::of(kind).name).chain(FAULTS_OF_CLUSTERS);
     one_of(names.map(|name| (name, name)).collect())
 }
 

@@ -20,8 +20,8 @@ pub struct SweepArgs {
     /// The seed; default: the scenario's first
     #[arg(long, value_name = "N", value_parser = seed)]
     pub seed: Option<u64>,
-    /// The kinds of failures, with commas; default: process-crash, lost-reply and power-loss for a
-    /// cluster, process-crash and power-loss for a service, and process-crash and machine-loss for
+    /// The kinds of failures, with commas; default: all but pause and machine-loss for an
+    /// application or a cluster, process-crash and power-loss for a service, and process-crash and machine-loss for
     /// a strategy
     #[arg(long, value_name = "KIND", value_delimiter = ',', value_parser = swept_faults())]
     pub faults: Vec<&'static str>,

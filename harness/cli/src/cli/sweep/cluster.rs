@@ -6,11 +6,12 @@ use crate::cli::exit::Exit;
 use crate::cli::folder::Folder;
 use crate::cli::output::{UsageError, check_real_runs, complain, screen, wrong};
 use crate::cli::progress;
-use crate::sweep::cluster::{ClusterSweep, Kind, Plan, Scope, Settings, Trial, followed_periods};
+use crate::sweep::cluster::{ClusterSweep, Kind, Plan, Scope, Settings, Trial};
 use aftermath_core::cluster::ClusterSpec;
 use aftermath_record::files::records_jsonl;
 use aftermath_record::record::{Record, Status};
 use aftermath_record::summary::Report;
+use aftermath_record::words::plural;
 use aftermath_reports::write;
 use aftermath_runner::dataflow::sweep::part;
 use aftermath_runner::explore::real_runs::RealRuns;
@@ -19,19 +20,26 @@ use aftermath_runner::threads::in_order;
 use aftermath_scenario::config::AnyCase;
 use aftermath_tables::diagnostic::suggest;
 use aftermath_terminal::table;
-use indicatif::ProgressBar;
-use std::collections::BTreeSet;
+use indicatif::{HumanDuration, ProgressBar};
+use std::collections::{BTreeSet, VecDeque};
 use std::io::Write;
 use std::num::NonZeroUsize;
 use std::sync::atomic::Ordering;
+use std::time::Duration;
 
 const NO_PAIR: &str = "no second fault was injected: it follows only a first fault that has held, \
     and that --limit, --pairs and --shard leave\n";
+
+/// A run with a fault takes about this much longer than one without. It has a restart, and may need
+/// a longer wait and further reference runs.
+const TRIAL_COST: f64 = 1.5;
 
 /// The selected cases, and their results so far.
 pub struct ClusterSweeper<'a> {
     request: &'a Request<'a>,
     sweeps: Vec<ClusterSweep<'a>>,
+    /// For each case that has not been swept yet, its first run and its plan.
+    surveys: VecDeque<(Record, Plan)>,
     folders: RealRuns,
     records: Vec<Record>,
     /// The cases in which no step was found to try, each as a message.
@@ -68,6 +76,7 @@ impl<'a> ClusterSweeper<'a> {
         Ok(ClusterSweeper {
             request,
             sweeps,
+            surveys: VecDeque::new(),
             folders,
             records: Vec::new(),
             without_steps: Vec::new(),
@@ -86,7 +95,6 @@ impl<'a> ClusterSweeper<'a> {
         session: &Session,
     ) -> Result<Vec<Vec<Trial>>, UsageError> {
         let sweep = &self.sweeps[index];
-        session.bar.inc_length(jobs.len() as u64);
         let is_over = || session.stop.load(Ordering::Relaxed) || self.folders.cannot_write();
         let run = |place: usize| {
             let Job { trials, stratum } = &jobs[place];
@@ -192,12 +200,35 @@ impl Sweeper for ClusterSweeper<'_> {
         progress::bar(self.sweeps.len() as u64)
     }
 
-    fn sweep_case(&mut self, index: usize, session: &mut Session) -> Result<bool, UsageError> {
-        let (mut record, plan) = self.sweeps[index].survey(&self.folders);
-        session.bar.inc(1);
-        if session.stop.load(Ordering::Relaxed) {
-            return Ok(false);
+    fn plan(&mut self, session: &mut Session) {
+        let mut runs = 0;
+        let mut time = Duration::ZERO;
+        for sweep in &self.sweeps {
+            let begun = session.bar.elapsed();
+            let (record, plan) = sweep.survey(&self.folders);
+            session.bar.inc(1);
+            if session.stop.load(Ordering::Relaxed) {
+                return self.surveys.clear();
+            }
+            let jobs = self.single_jobs(&plan).len();
+            let run_time = (session.bar.elapsed() - begun) / plan.runs_made;
+            runs += jobs as u64;
+            time += run_time.mul_f64(TRIAL_COST) * jobs.div_ceil(session.jobs) as u32;
+            self.surveys.push_back((record, plan));
         }
+        session.bar.inc_length(runs);
+        if runs > 0 {
+            let time = HumanDuration(time.max(Duration::from_secs(1)));
+            let more =
+                if self.request.args.second { "; those of --second will follow" } else { "" };
+            let line =
+                format!("making {} with a fault, in about {time}{more}\n", plural(runs, "run"));
+            session.bar.suspend(|| complain(&line));
+        }
+    }
+
+    fn sweep_case(&mut self, index: usize, session: &mut Session) -> Result<bool, UsageError> {
+        let Some((mut record, plan)) = self.surveys.pop_front() else { return Ok(false) };
         if plan.trials.is_empty() && record.status == Status::Held {
             self.without_steps.push(self.no_steps(self.sweeps[index].case_name()));
             return Ok(true);
@@ -208,6 +239,7 @@ impl Sweeper for ClusterSweeper<'_> {
         let singles = self.single_jobs(&plan);
         let seconds = self.run_jobs(index, &plan, &singles, session)?;
         let pairs = self.pair_jobs(index, &plan, &singles, &seconds);
+        session.bar.inc_length(pairs.len() as u64);
         let made = self.run_jobs(index, &plan, &pairs, session)?.len();
         self.pairs += made;
         Ok(seconds.len() == singles.len() && made == pairs.len())
@@ -259,7 +291,7 @@ fn settings(args: &SweepArgs, spec: &ClusterSpec) -> Result<Settings, String> {
     let mut kinds = kinds_named(&args.faults)?;
     let is_default = kinds.is_empty();
     if is_default {
-        kinds.extend(Kind::DEFAULT);
+        kinds.extend(Kind::ALL.into_iter().filter(|kind| kind.is_default()));
     }
     kinds.extend(args.pause_ns.map(|_| Kind::Pause));
     let killing: BTreeSet<Kind> = kinds.iter().copied().filter(|kind| kind.kills()).collect();
@@ -281,7 +313,6 @@ fn settings(args: &SweepArgs, spec: &ClusterSpec) -> Result<Settings, String> {
             kinds,
             has_named_kinds: !is_default,
             every_point: args.every_point,
-            followed: spec.application.as_ref().map(followed_periods).unwrap_or_default(),
         },
         keeps_faults: args.keep_faults,
         down_ns: down_ns("--for", args.for_ns)?,

@@ -14,6 +14,7 @@ use super::folder::Folder;
 use super::interrupt;
 use super::output::{Output, UsageError, complain, wrong};
 use super::selection::{CaseFilter, jobs, known, load, require, set_mode};
+use super::values::FAULTS_OF_CLUSTERS;
 use crate::records::Shard;
 use aftermath_core::Registry;
 use aftermath_core::faults;
@@ -64,6 +65,9 @@ trait Sweeper {
 
     /// A progress bar that counts runs.
     fn progress_bar(&self) -> ProgressBar;
+
+    /// Finds the runs of all cases and says how many they are, if that takes runs of its own.
+    fn plan(&mut self, _session: &mut Session) {}
 
     /// Sweeps one case, prints its summary, and writes scenarios that repeat its broken runs. Returns
     /// whether all of its runs were made.
@@ -116,7 +120,7 @@ pub fn sweep(args: &SweepArgs, registry: &Registry) -> Result<Exit, UsageError> 
 }
 
 /// The first option that was given and that only the sweep of a cluster has.
-fn option_of_clusters(args: &SweepArgs) -> Option<&'static str> {
+fn option_of_clusters(args: &SweepArgs) -> Option<String> {
     let mut kinds = args.faults.iter().chain(&args.first_faults);
     let options = [
         ("--role", !args.roles.is_empty()),
@@ -124,9 +128,10 @@ fn option_of_clusters(args: &SweepArgs) -> Option<&'static str> {
         ("--pause", args.pause_ns.is_some()),
         ("--every-point", args.every_point),
         ("--keep-faults", args.keep_faults),
-        ("the fault lost-reply", kinds.any(|name| *name == "lost-reply")),
     ];
-    options.into_iter().find(|(_, is_given)| *is_given).map(|(option, _)| option)
+    let option = options.into_iter().find(|(_, is_given)| *is_given);
+    let fault = kinds.find(|name| FAULTS_OF_CLUSTERS.contains(name));
+    option.map(|(option, _)| option.to_string()).or(fault.map(|name| format!("the fault {name}")))
 }
 
 /// The kinds of the faults with these names, for strategies and services.
@@ -150,6 +155,7 @@ fn sweep_cases(sweeper: &mut dyn Sweeper, jobs: usize) -> Result<Exit, UsageErro
     let _folders = sweeper.make_folders()?;
     let mut session =
         Session { jobs, stop, bar: sweeper.progress_bar(), output: Output::default() };
+    sweeper.plan(&mut session);
     let mut completed = 0;
     for index in 0..sweeper.case_count() {
         if sweeper.sweep_case(index, &mut session)? {

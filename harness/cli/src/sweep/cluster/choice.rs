@@ -5,13 +5,13 @@
 //! point gets a list of such circumstances, and points are chosen until every circumstance of the
 //! step has been met once.
 
+use super::inputs::{Follower, Inputs};
 use aftermath_core::points::{Action, Content, FileChange};
 use aftermath_runner::steps::sizes::SizeClasses;
 use aftermath_runner::steps::{Steps, WAIT_NS};
 use aftermath_systems::protocol::Nanos;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
-use std::ops::Range;
 
 /// If the messages of a step have more classes of sizes, the sizes come from the data and do not
 /// tell the paths of the program apart.
@@ -45,12 +45,15 @@ enum Circumstance<'a> {
     /// Whether the next input is there without a wait.
     Backlog(bool),
     /// A later input refers to the one that is being handled.
-    Followed,
+    Followed(Follower),
+    /// The number of the path that the next input takes, as one does that finds the stock empty.
+    NextPath(usize),
     /// The class of its size: two statements with one name usually differ in length.
     Size(u64),
 }
 
 /// The circumstances of all points of a run.
+#[derive(Clone)]
 pub struct Circumstances<'a> {
     steps: &'a Steps<'a>,
     of_point: Vec<Vec<Circumstance<'a>>>,
@@ -65,8 +68,7 @@ pub struct Chosen {
 }
 
 impl<'a> Circumstances<'a> {
-    /// `followed` are the periods of the inputs that later ones refer to, in their order.
-    pub fn of(steps: &'a Steps<'a>, followed: &[Range<Nanos>]) -> Circumstances<'a> {
+    pub fn of(steps: &'a Steps<'a>, inputs: &Inputs) -> Circumstances<'a> {
         let mut all = Circumstances { steps, of_point: vec![Vec::new(); steps.points.len()] };
         let mut by_node: BTreeMap<&str, Vec<usize>> = BTreeMap::new();
         for (index, point) in steps.points.iter().enumerate() {
@@ -83,19 +85,39 @@ impl<'a> Circumstances<'a> {
             all.add_positions(node, &indices);
         }
         for (point, circumstances) in steps.points.iter().zip(&mut all.of_point) {
-            let next = followed.partition_point(|period| period.end <= point.at_ns);
-            if followed.get(next).is_some_and(|period| period.contains(&point.at_ns)) {
-                circumstances.push(Circumstance::Followed);
-            }
+            circumstances
+                .extend(inputs.followers(point.at_ns).iter().copied().map(Circumstance::Followed));
         }
         all
     }
 
+    /// The circumstances that matter for an overlap, which brings its own backlog and second input.
+    pub fn for_overlaps(&self) -> Circumstances<'a> {
+        use Circumstance::{Backlog, Followed, Next, Node, Previous};
+        self.without(|one| {
+            matches!(
+                one,
+                Node(_) | Previous(_) | Next(_) | Backlog(_) | Followed(Follower::SameTable)
+            )
+        })
+    }
+
+    /// Those that matter for all other faults.
+    pub fn for_failures(&self) -> Circumstances<'a> {
+        self.without(|one| matches!(one, Circumstance::NextPath(_)))
+    }
+
+    fn without(&self, is_left_out: impl Fn(&Circumstance) -> bool) -> Circumstances<'a> {
+        let mut rest = self.clone();
+        for circumstances in &mut rest.of_point {
+            circumstances.retain(|one| !is_left_out(one));
+        }
+        rest
+    }
+
     /// Stops telling points apart by their backlog. A node that restarts always has one, until it has caught up.
     pub fn ignore_backlogs(&mut self) {
-        for circumstances in &mut self.of_point {
-            circumstances.retain(|one| !matches!(one, Circumstance::Backlog(_)));
-        }
+        *self = self.without(|one| matches!(one, Circumstance::Backlog(_)));
     }
 
     /// How many points the candidates need for their series, beyond the usual number.
@@ -152,6 +174,7 @@ impl<'a> Circumstances<'a> {
         let is_input = |place: &usize| self.steps.list[own[*place].1].is_input;
         let inputs: Vec<usize> = (0..own.len()).filter(is_input).collect();
         let mut series: BTreeMap<(usize, usize), Vec<Vec<usize>>> = BTreeMap::new();
+        let mut previous: &[(usize, usize)] = &[];
         for ends in inputs.windows(2) {
             let stretch = &own[ends[0]..ends[1]];
             let mut path = Vec::new();
@@ -163,6 +186,9 @@ impl<'a> Circumstances<'a> {
             }
             let unused = numbers.len();
             let number = *numbers.entry(path).or_insert(unused);
+            for (index, _) in std::mem::replace(&mut previous, stretch) {
+                self.of_point[*index].push(Circumstance::NextPath(number));
+            }
             let mut rounds: BTreeMap<usize, Vec<usize>> = BTreeMap::new();
             for (index, step) in stretch {
                 let calls = rounds.entry(*step).or_default();

@@ -10,12 +10,15 @@
 //! | `recovery` | does the same for a second fault |
 //! | `survey` | finds the points at which a kind of fault can come |
 //! | `choice` | chooses the points of a step that stand for all of them |
-//! | `followed` | finds the inputs that later ones refer to |
+//! | `inputs` | finds the inputs that are about the same thing |
+//! | `late` | finds the steps that come only after the inputs |
+//! | `twins` | makes one trial of those that leave the same state |
 //! | `not_tried` | says what is left out |
 //! | `trial` | the types that these share |
 
 mod choice;
-mod followed;
+mod inputs;
+mod late;
 mod not_tried;
 mod plan;
 mod recovery;
@@ -23,13 +26,15 @@ mod survey;
 #[cfg(test)]
 mod tests;
 mod trial;
+mod twins;
 
 use aftermath_core::cluster::ClusterSpec;
-use aftermath_core::faults;
-use aftermath_core::points::{Action, Points};
+use aftermath_core::faults::{self, FaultSettings, Rival};
+use aftermath_core::points::Action;
 use aftermath_core::seed::Seed;
+use aftermath_core::workload::Recorded;
 use aftermath_record::history::kind;
-use aftermath_record::program_steps::{ProgramSteps, TriedStep};
+use aftermath_record::program_steps::{ProgramSteps, StepFault};
 use aftermath_record::record::{Record, Status};
 use aftermath_runner::explore::cluster_search::aimed_cluster;
 use aftermath_runner::explore::real_runs::RealRuns;
@@ -45,14 +50,17 @@ use aftermath_runner::subject::workload::WorkloadSubject;
 use aftermath_scenario::config::{
     Expect, FaultAt, FaultConfig, PointNodes, Scenario, ServiceCase, ServiceConfig,
 };
+use aftermath_scenario::values::Time;
 use aftermath_scenario::{Heading, Secrets, write_service};
 use aftermath_systems::protocol::{Nanos, SECOND};
-pub use followed::followed_periods;
+use inputs::Inputs;
 pub use plan::Plan;
 use recovery::Recovery;
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 use std::path::Path;
+use survey::Observed;
+use trial::{Form, Timing};
 pub use trial::{Kind, Scope, Trial};
 
 /// How long a crashed node stays down, unless its role has `restart`, ns.
@@ -60,6 +68,9 @@ const DOWN_NS: Nanos = SECOND;
 
 /// How long a pause lasts by default, ns. The usual leases and session timeouts are shorter.
 const PAUSE_NS: Nanos = 60 * SECOND;
+
+/// How long an overlap holds an input up, ns. The usual timeouts of locks and requests are longer.
+const HOLD_NS: Nanos = SECOND;
 
 /// If a recovery outlasts the load, the run is made again with each of these values of
 /// `workload.after` that is higher than the last, ns.
@@ -143,12 +154,16 @@ impl<'a> ClusterSweep<'a> {
     /// Makes the first run, and plans the trials. Unless that run has held, there are none: a
     /// trial could not tell what its own fault has done.
     pub fn survey(&self, folders: &RealRuns) -> (Record, Plan) {
-        let (mut record, points) = self.run(&self.case, 0, folders);
-        let mut plan = Plan::new(&points, &Roles::of(self.spec), &self.settings.scope);
+        let (mut record, run) = self.run(&self.case, 0, folders);
+        let scope = &self.settings.scope;
+        let mut plan = self.observe(&run, |observed| Plan::new(observed, scope));
         let is_held = record.status == Status::Held;
-        if !is_held {
+        if is_held {
+            self.add_late_steps(&mut plan, &run);
+        } else {
             plan.trials.clear();
         }
+        self.observe(&run, |observed| plan.finish(observed, scope));
         if self.settings.second_kinds.is_empty() {
             plan.table.not_tried.push("the steps of a restart: add --second".to_string());
         }
@@ -168,6 +183,30 @@ impl<'a> ClusterSweep<'a> {
         (record, plan)
     }
 
+    /// Plans the trials at the steps that an application makes only after its inputs.
+    fn add_late_steps(&self, plan: &mut Plan, first_run: &Recorded) {
+        let Some(application) = &self.spec.application else { return };
+        let scope = &self.settings.scope;
+        let run_with = |timing| self.run(&self.case_timed(timing), 0, &RealRuns::default());
+        for timer in late::timers(first_run, &Roles::of(self.spec), &plan.nodes, scope) {
+            let mut timing = timer.timing(application);
+            let (mut record, mut run) = run_with(timing);
+            if let Some(corrected) = timer.corrected(timing, &run, application) {
+                timing = corrected;
+                (record, run) = run_with(timing);
+            }
+            if record.status == Status::Held {
+                self.observe(&run, |observed| plan.add_late(observed, scope, timing, &timer.steps));
+            }
+        }
+    }
+
+    /// Gives the planning what it needs of a run.
+    fn observe<T>(&self, run: &Recorded, plan: impl FnOnce(Observed) -> T) -> T {
+        let inputs = &Inputs::of(self.spec.application.as_ref(), &run.history);
+        plan(Observed { points: &run.points, roles: &Roles::of(self.spec), inputs })
+    }
+
     /// Makes the run with these faults, in their order. `stratum` tells it from the other runs.
     pub fn try_faults(
         &self,
@@ -176,16 +215,19 @@ impl<'a> ClusterSweep<'a> {
         stratum: u32,
         folders: &RealRuns,
     ) -> Tried {
-        let (record, points) = self.run(&self.case_with(trials), stratum, folders);
+        let (record, run) = self.run(&self.case_with(trials), stratum, folders);
         let mut tried = Tried { record, seconds: Vec::new(), misses_recovery: false };
         if let [first] = trials
             && tried.record.status == Status::Held
             && self.is_first_of_pairs(first)
         {
-            self.plan_seconds(plan, first, &points, &mut tried);
+            self.plan_seconds(plan, first, &run, &mut tried);
         }
         let secrets = self.subject(&self.case).secrets();
-        let is_as_planned = |trial: &&Trial| points.triggers.values().any(|at| *at == trial.point);
+        let is_as_planned = |trial: &&Trial| {
+            matches!(trial.form, Form::InWait(_))
+                || run.points.triggers.values().any(|at| *at == trial.point)
+        };
         if let Some(history) = &mut tried.record.history {
             if !trials.iter().all(is_as_planned) {
                 history.notes.push(NOT_REPEATED.to_string());
@@ -200,26 +242,24 @@ impl<'a> ClusterSweep<'a> {
         tried
     }
 
-    /// Finds the second faults for the run with `first`, which had these points. A fault can only
+    /// Finds the second faults for the run with `first`, which is `run`. A fault can only
     /// come during the load, so the load is lengthened until it covers the recovery.
-    fn plan_seconds(&self, plan: &Plan, first: &Trial, points: &Points, tried: &mut Tried) {
+    fn plan_seconds(&self, plan: &Plan, first: &Trial, run: &Recorded, tried: &mut Tried) {
         let Settings { scope, second_kinds, .. } = &self.settings;
-        let roles = Roles::of(self.spec);
         let mut after_ns = self.case.config.workload.as_ref().map_or(0, |load| load.after_ns);
-        let mut points = Cow::Borrowed(points);
+        let mut run = Cow::Borrowed(run);
         loop {
-            let recovery = Recovery::new(plan, &points, &roles, &first.point);
-            tried.misses_recovery = recovery.outlasts_load();
+            tried.misses_recovery =
+                self.observe(&run, |it| Recovery::new(plan, it, &first.point).outlasts_load());
             let longer_ns = LONGER_AFTER_NS.into_iter().find(|longer_ns| *longer_ns > after_ns);
-            let Some(longer_ns) = longer_ns.filter(|_| tried.misses_recovery) else {
-                let trials = recovery.trials(scope, second_kinds).into_iter();
-                tried.seconds = trials.map(|trial| Trial { after_ns, ..trial }).collect();
-                return;
-            };
+            let Some(longer_ns) = longer_ns.filter(|_| tried.misses_recovery) else { break };
             after_ns = longer_ns;
             let case = self.case_with(&[&Trial { after_ns, ..first.clone() }]);
-            points = Cow::Owned(self.run(&case, 0, &RealRuns::default()).1);
+            run = Cow::Owned(self.run(&case, 0, &RealRuns::default()).1);
         }
+        let trials = self
+            .observe(&run, |it| Recovery::new(plan, it, &first.point).trials(scope, second_kinds));
+        tried.seconds = trials.into_iter().map(|trial| Trial { after_ns, ..trial }).collect();
     }
 
     /// A scenario that repeats the run with these faults, for a file in `directory`.
@@ -236,12 +276,12 @@ impl<'a> ClusterSweep<'a> {
         self.settings.first_kinds.contains(&trial.kind) && is_at_step
     }
 
-    fn run(&self, case: &ServiceCase, stratum: u32, folders: &RealRuns) -> (Record, Points) {
+    fn run(&self, case: &ServiceCase, stratum: u32, folders: &RealRuns) -> (Record, Recorded) {
         let subject = self.subject(case);
         let id = self.id(stratum);
         let run = subject.run_with_history(id, folders.relative_folder(&subject, id));
         folders.keep(&subject, id, &run);
-        (run.record, run.result.map(|recorded| recorded.points).unwrap_or_default())
+        (run.record, run.result.unwrap_or_default())
     }
 
     fn subject<'s>(&'s self, case: &'s ServiceCase) -> WorkloadSubject<'s> {
@@ -253,8 +293,19 @@ impl<'a> ClusterSweep<'a> {
         RunId { seed: self.seed, stratum: Some(stratum) }
     }
 
-    fn case_with(&self, trials: &[&Trial]) -> ServiceCase {
+    fn case_timed(&self, Timing { delay_ns, length_ns }: Timing) -> ServiceCase {
         let mut case = self.case.clone();
+        if delay_ns > 0 {
+            case.config.delay_inputs(&self.scenario.registry, delay_ns);
+        }
+        if let Some(workload) = &mut case.config.workload {
+            workload.length_ns = workload.length_ns.max(length_ns);
+        }
+        case
+    }
+
+    fn case_with(&self, trials: &[&Trial]) -> ServiceCase {
+        let mut case = self.case_timed(trials.first().map(|it| it.timing).unwrap_or_default());
         for (place, trial) in trials.iter().enumerate() {
             case.config.faults.push(self.fault(trial, place == 0));
             if let Some(workload) = &mut case.config.workload {
@@ -265,22 +316,30 @@ impl<'a> ClusterSweep<'a> {
     }
 
     fn fault(&self, trial: &Trial, is_first: bool) -> FaultConfig {
-        let Trial { kind, point, role, .. } = trial;
+        let Trial { kind, point, role, form, .. } = trial;
         let entry = faults::ALL.iter().find(|entry| entry.name == kind.name());
-        let settings = (entry.expect("each kind names a fault").default)();
+        let settings = match form {
+            Form::Usual | Form::InWait(_) => (entry.expect("each kind names a fault").default)(),
+            Form::AfterEffect => FaultSettings::error_after_effect(),
+            Form::With(id) => FaultSettings::overlap_with(Rival::Named(id)),
+        };
         let Settings { down_ns, first_down_ns, pause_ns, .. } = self.settings;
         let chosen_ns = first_down_ns.filter(|_| is_first).or(down_ns);
         let own_role = self.spec.roles.iter().find(|own| own.name == *role);
         let restart_ns = own_role.and_then(|role| role.restart_ns).filter(|ns| *ns > 0);
         let for_ns = match kind {
-            Kind::LostReply => None,
+            Kind::LostReply | Kind::LostRequest | Kind::ErrorReply => None,
+            Kind::Overlap => Some(HOLD_NS),
             Kind::Pause => Some(pause_ns.or(chosen_ns).unwrap_or(PAUSE_NS)),
-            Kind::Crash | Kind::PowerLoss | Kind::MachineLoss => {
+            Kind::Crash | Kind::PowerLoss | Kind::Stop | Kind::MachineLoss => {
                 Some(chosen_ns.or(restart_ns).unwrap_or(DOWN_NS))
             }
         };
         let node = PointNodes::default();
-        let at = FaultAt::Step { step: point.name(), node, nth: Some(point.nth), during: None };
+        let at = match form {
+            Form::InWait(at_ns) => FaultAt::Instant(Time(*at_ns)),
+            _ => FaultAt::Step { step: point.name(), node, nth: Some(point.nth), during: None },
+        };
         FaultConfig {
             settings,
             place: host(&point.node),
@@ -306,10 +365,27 @@ const LATE_RECOVERY: &str = "the node was still recovering, or still making new 
 
 /// Adds what only the sweep knows: the row of each fault, and what its node would have done next.
 fn describe(steps: &mut ProgramSteps, trials: &[&Trial], secrets: &Secrets) {
-    for Trial { kind, point, role, step, before, is_at_reply, .. } in trials {
-        let fault = kind.name().to_string();
-        steps.trial.push(TriedStep { role: role.clone(), step: step.clone(), fault });
+    for trial in trials {
+        let Trial { kind, point, before, is_at_reply, .. } = trial;
+        steps.trial.push(trial.cell());
+        if trials.len() == 1 {
+            steps.stands_for.clone_from(&trial.stands_for);
+        }
         let name = secrets.mask(&point.name());
+        if let Form::InWait(at_ns) = trial.form {
+            steps.faults.push(StepFault {
+                fault: kind.name().to_string(),
+                at_ns,
+                node: point.node.clone(),
+                target: None,
+                step: name.clone(),
+                nth: point.nth,
+                after: "a wait".to_string(),
+                before: None,
+                manner: None,
+            });
+            steps.faults.sort_by_key(|fault| fault.at_ns);
+        }
         for injected in &mut steps.faults {
             if (&injected.node, &injected.step, injected.nth) == (&point.node, &name, point.nth) {
                 injected.before.clone_from(before);

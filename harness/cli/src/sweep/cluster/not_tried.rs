@@ -1,11 +1,12 @@
 //! Says what a sweep leaves out, and which option would add it. Each function returns clauses for
 //! the list below the table.
 
+use super::late::is_work;
 use super::trial::{Kind, Scope};
-use aftermath_core::points::{Point, Points, Side};
+use aftermath_core::points::{Point, Points};
 use aftermath_record::program_steps::PlannedStep;
 use aftermath_record::words::{distinct, list, plural};
-use aftermath_runner::steps::Step;
+use aftermath_runner::steps::{Roles, Step};
 use std::collections::BTreeSet;
 
 /// A list of steps in a sentence has at most so many names.
@@ -23,11 +24,10 @@ pub fn other_roles(steps: &[&Step]) -> Vec<String> {
 
 /// Says which kinds of fault apply to some step and are not tried.
 pub fn other_kinds(steps: &[PlannedStep], scope: &Scope) -> Vec<String> {
-    let applies = |kind: &Kind| {
-        steps.iter().flat_map(|step| &step.faults).any(|planned| planned.fault == kind.name())
-    };
-    let left_out = Kind::DEFAULT.into_iter().filter(|kind| !scope.kinds.contains(kind));
-    let names: Vec<String> = left_out.filter(applies).map(|kind| kind.name().into()).collect();
+    let left_out =
+        Kind::ALL.into_iter().filter(|kind| kind.is_default() && !scope.kinds.contains(kind));
+    let applying = left_out.filter(|kind| steps.iter().any(|step| applies(*kind, step)));
+    let names: Vec<String> = applying.map(|kind| kind.name().into()).collect();
     let mut clauses = Vec::new();
     if !names.is_empty() {
         clauses.push(format!("{}, which --faults leaves out", list(names)));
@@ -41,12 +41,44 @@ pub fn other_kinds(steps: &[PlannedStep], scope: &Scope) -> Vec<String> {
 /// Says which roles lose no power because they seem to write nothing. Stores into a mapped file
 /// are no points, so only the user can know.
 pub fn without_disk(steps: &[PlannedStep], scope: &Scope) -> Option<String> {
-    let has_disk = |step: &PlannedStep| {
-        step.faults.iter().any(|planned| planned.fault == Kind::PowerLoss.name())
-    };
-    let roles = distinct(steps.iter().filter(|step| !has_disk(step)).map(|step| step.role.clone()));
+    let roles = roles_without(Kind::PowerLoss, steps);
     let is_missed = !roles.is_empty() && !scope.has_named_kinds;
     is_missed.then(|| format!("power loss of {}, where no write to a file was seen", list(roles)))
+}
+
+/// Says which roles get no SIGTERM, because it would only kill them.
+pub fn without_handler(steps: &[PlannedStep], scope: &Scope) -> Option<String> {
+    let roles = roles_without(Kind::Stop, steps);
+    let is_missed = !roles.is_empty() && scope.kinds.contains(&Kind::Stop);
+    is_missed.then(|| {
+        format!(
+            "process-stop of {}, where no handler makes SIGTERM differ from a crash",
+            list(roles)
+        )
+    })
+}
+
+/// Says which of the other kinds of fault fit no step.
+pub fn without_steps(steps: &[PlannedStep], scope: &Scope, roles: &Roles) -> Vec<String> {
+    let why = |kind: Kind| match kind {
+        Kind::LostReply => Some("no step has a reply"),
+        Kind::LostRequest => Some("no step sends a request"),
+        Kind::ErrorReply => Some("no step calls a stand-in"),
+        Kind::Overlap if roles.is_application => Some("no step can be held up"),
+        Kind::Overlap => Some("it needs [inputs]"),
+        Kind::Crash | Kind::PowerLoss | Kind::Stop | Kind::MachineLoss | Kind::Pause => None,
+    };
+    let unused = scope.kinds.iter().filter(|kind| !steps.iter().any(|step| applies(**kind, step)));
+    unused.filter_map(|kind| Some(format!("{}, since {}", kind.name(), why(*kind)?))).collect()
+}
+
+fn applies(kind: Kind, step: &PlannedStep) -> bool {
+    step.faults.iter().any(|planned| planned.fault == kind.name())
+}
+
+/// The roles of the steps to which a kind of fault does not apply.
+fn roles_without(kind: Kind, steps: &[PlannedStep]) -> Vec<String> {
+    distinct(steps.iter().filter(|step| !applies(kind, step)).map(|step| step.role.clone()))
 }
 
 /// Says that not every point was tried. `crowded` is the number of steps with circumstances that no
@@ -61,33 +93,28 @@ pub fn other_points(steps: &[PlannedStep], crowded: usize) -> Option<String> {
     steps.iter().any(is_sampled).then(|| clause.to_string())
 }
 
-/// Says which steps of the swept nodes lie outside the listed part of the load.
-pub fn beyond_the_load(points: &Points, nodes: &BTreeSet<String>) -> Vec<String> {
-    let names: BTreeSet<String> = work_after_load(points, nodes).map(Point::name).collect();
+/// Says which steps of the swept nodes lie outside the listed part of the load, as far as
+/// `is_left` accepts their names.
+pub fn beyond_the_load(
+    points: &Points,
+    nodes: &BTreeSet<String>,
+    is_left: impl Fn(&String) -> bool,
+) -> Vec<String> {
+    let late = points.after_load.iter().filter(|point| is_work(point, nodes));
+    let names: BTreeSet<String> = late.map(Point::name).filter(is_left).collect();
     let mut clauses = Vec::new();
     if !names.is_empty() {
         let count = plural(names.len() as u64, "step");
         let mut shown: Vec<&str> = names.iter().take(NAMES_MAX).map(String::as_str).collect();
         shown.extend((names.len() > NAMES_MAX).then_some("…"));
         let shown = shown.join("; ");
-        clauses
-            .push(format!("{count} seen only after the load ({shown}): raise `workload.length`"));
+        clauses.push(format!(
+            "{count} seen only after the load ({shown}): add inputs, or raise `workload.length`"
+        ));
     }
     if points.is_cut {
         let kept = points.list.len();
         clauses.push(format!("all that follows the first {kept} points: lower `workload.length`"));
     }
     clauses
-}
-
-/// The first point of each step with which a swept node has changed something only after the load.
-/// What a node does for the final reads of the clients is no part of its work.
-pub fn work_after_load<'a>(
-    points: &'a Points,
-    nodes: &BTreeSet<String>,
-) -> impl Iterator<Item = &'a Point> {
-    points.after_load.iter().filter(|point| {
-        let is_for_client = point.peer.as_ref().is_some_and(|peer| peer.side == Side::Client);
-        nodes.contains(&point.node) && point.action.has_effect() && !is_for_client
-    })
 }

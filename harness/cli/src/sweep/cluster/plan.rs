@@ -1,13 +1,13 @@
 //! Plans the runs of a sweep from the points of a run without faults.
 
 use super::choice::Chosen;
-use super::not_tried;
-use super::survey::Survey;
-use super::trial::{Kind, Scope, Trial};
-use aftermath_core::points::{Point, Points, Side};
+use super::survey::{Observed, Survey};
+use super::trial::{Kind, Scope, Timing, Trial};
+use super::{not_tried, twins};
+use aftermath_core::points::{Point, Side};
 use aftermath_record::program_steps::{PlannedFault, PlannedStep, SweepPlan};
 use aftermath_record::words::plural;
-use aftermath_runner::steps::{Roles, Step, Steps};
+use aftermath_runner::steps::{Step, Steps};
 use std::collections::BTreeSet;
 
 /// A fault is tried at no more than so many points of a step, apart from those of a series.
@@ -20,31 +20,74 @@ pub struct Plan {
     pub trials: Vec<Trial>,
     /// The nodes whose steps are tried.
     pub nodes: BTreeSet<String>,
+    /// About how many runs it took to make this plan, reference runs included.
+    pub runs_made: u32,
     /// The names of the steps that each node made in the run without faults.
     known: BTreeSet<(String, String)>,
+    /// The names of the steps with circumstances that no trial meets.
+    crowded: BTreeSet<String>,
+    /// The names of the late steps that another load has met.
+    awaited: BTreeSet<String>,
 }
 
 impl Plan {
-    pub fn new(points: &Points, roles: &Roles, scope: &Scope) -> Plan {
-        let steps = Steps::of(&points.list, roles);
+    /// The plan for the steps of the load. [`Plan::finish`] says what it leaves out.
+    pub fn new(observed: Observed, scope: &Scope) -> Plan {
+        let Observed { points, roles, .. } = observed;
         let is_chosen = !scope.nodes.is_empty();
-        let nodes = if is_chosen { scope.nodes.clone() } else { own_programs(&points.list, roles) };
-        let survey = Survey::new(points, &steps, &nodes, scope);
-        let middle_ns = points.list.last().map_or(0, |point| point.at_ns / 2);
-        let (swept, mut others): (Vec<&Step>, Vec<&Step>) =
-            steps.list.iter().partition(|step| !survey.in_scope(&step.points).is_empty());
-        let (selected, unselected): (Vec<&Step>, Vec<&Step>) =
-            swept.into_iter().partition(|step| scope.selects(step));
+        let all = points.list.iter().chain(&points.after_load);
+        let mut plan = Plan {
+            table: SweepPlan::default(),
+            trials: Vec::new(),
+            nodes: if is_chosen { scope.nodes.clone() } else { own_programs(observed) },
+            known: all.map(|point| (point.node.clone(), point.name())).collect(),
+            // An application makes its second reference run together with the first run.
+            runs_made: if roles.is_application { 2 } else { 1 },
+            crowded: BTreeSet::new(),
+            awaited: BTreeSet::new(),
+        };
+        plan.add(observed, scope, Timing::default(), |_| true);
+        plan
+    }
 
-        let mut table = SweepPlan::default();
+    /// Adds the steps with these names, from a run whose load was changed to meet them.
+    pub fn add_late(
+        &mut self,
+        observed: Observed,
+        scope: &Scope,
+        timing: Timing,
+        names: &BTreeSet<String>,
+    ) {
+        let points = &observed.points.list;
+        self.runs_made += 3;
+        self.awaited.extend(points.iter().map(Point::name).filter(|name| names.contains(name)));
+        let is_late =
+            |step: &Step| step.points.iter().any(|it| names.contains(&points[*it].name()));
+        self.add(observed, scope, timing, is_late);
+    }
+
+    fn add(
+        &mut self,
+        observed: Observed,
+        scope: &Scope,
+        timing: Timing,
+        is_wanted: impl Fn(&Step) -> bool,
+    ) {
+        let points = &observed.points.list;
+        let steps = Steps::of(points, observed.roles);
+        let nodes = self.nodes.clone();
+        let survey = Survey::new(observed, &steps, &nodes, scope);
+        let middle_ns = points.last().map_or(0, |point| (timing.delay_ns + point.at_ns) / 2);
         let mut trials = Vec::new();
-        let mut crowded = BTreeSet::new();
-        for step in &selected {
-            let mut faults = Vec::new();
+        for step in steps.list.iter().filter(|step| is_wanted(step) && scope.selects(&step.name)) {
+            let count = survey.in_scope(&step.points).len() as u64;
+            if count == 0 {
+                continue;
+            }
             for kind in Kind::ALL {
                 let candidates = survey.candidates(step, kind);
                 let is_asked = scope.kinds.contains(&kind);
-                if candidates.is_empty() || !is_asked && !Kind::DEFAULT.contains(&kind) {
+                if candidates.is_empty() || !is_asked && !kind.is_default() {
                     continue;
                 }
                 let chosen = if !is_asked {
@@ -52,37 +95,73 @@ impl Plan {
                 } else if scope.every_point {
                     Chosen { points: candidates, is_complete: true }
                 } else {
-                    let most = POINTS_OF_STEP_MAX + survey.circumstances.series_points(&candidates);
-                    survey.circumstances.choose(&candidates, most, middle_ns)
+                    let circumstances = survey.circumstances_for(kind);
+                    let most = POINTS_OF_STEP_MAX + circumstances.series_points(&candidates);
+                    // An early input has the most later ones to overlap with, and may create a row.
+                    let near_ns = if kind == Kind::Overlap { 0 } else { middle_ns };
+                    circumstances.choose(&candidates, most, near_ns)
                 };
                 if !chosen.is_complete {
-                    crowded.insert(&step.name);
+                    self.crowded.insert(step.name.clone());
                 }
-                let runs = chosen.points.len() as u64;
-                faults.push(PlannedFault { fault: kind.name().to_string(), runs });
-                trials.extend(survey.trials(step, kind, &chosen.points));
+                let own = survey.trials(step, kind, &chosen.points);
+                self.enter(step, count, kind, own.len() as u64);
+                trials.extend(own.into_iter().map(|trial| Trial { timing, ..trial }));
             }
-            let count = survey.in_scope(&step.points).len() as u64;
-            let Step { role, name, .. } = step;
-            table.steps.push(PlannedStep { role: role.clone(), name: name.clone(), count, faults });
+            self.row(step, count);
         }
         trials.sort_by_key(|trial| trial.rank);
+        self.trials.extend(if scope.every_point { trials } else { twins::merge(trials, points) });
+        self.trials.sort_by_key(|trial| trial.rank);
+    }
 
+    /// The row of a step. A new one comes after the others of its role.
+    fn row(&mut self, Step { role, name, .. }: &Step, count: u64) -> &mut PlannedStep {
+        let rows = &mut self.table.steps;
+        let place = rows.iter().position(|row| (&row.role, &row.name) == (role, name));
+        let place = place.unwrap_or_else(|| {
+            let place =
+                rows.iter().rposition(|row| row.role == *role).map_or(rows.len(), |it| it + 1);
+            let row =
+                PlannedStep { role: role.clone(), name: name.clone(), count, faults: Vec::new() };
+            rows.insert(place, row);
+            place
+        });
+        &mut rows[place]
+    }
+
+    /// Adds so many runs to a cell of the table.
+    fn enter(&mut self, step: &Step, count: u64, kind: Kind, runs: u64) {
+        let faults = &mut self.row(step, count).faults;
+        match faults.iter_mut().find(|planned| planned.fault == kind.name()) {
+            Some(planned) => planned.runs += runs,
+            None => faults.push(PlannedFault { fault: kind.name().to_string(), runs }),
+        }
+    }
+
+    /// Lists what is not tried, given the run that the plan was made from.
+    pub fn finish(&mut self, Observed { points, roles, .. }: Observed, scope: &Scope) {
+        let steps = Steps::of(&points.list, roles);
+        let is_swept =
+            |step: &&Step| step.points.iter().any(|it| self.nodes.contains(&points.list[*it].node));
+        let (swept, mut others): (Vec<&Step>, Vec<&Step>) = steps.list.iter().partition(is_swept);
         others.retain(|step| !roles.is_stand_in(&step.role));
-        table.not_tried.extend(not_tried::other_roles(&others));
-        if !unselected.is_empty() {
-            let steps = plural(unselected.len() as u64, "step");
-            table.not_tried.push(format!("{steps} that --step leaves out"));
+        let unselected = swept.iter().filter(|step| !scope.selects(&step.name)).count();
+
+        let SweepPlan { steps: rows, not_tried } = &mut self.table;
+        not_tried.extend(not_tried::other_roles(&others));
+        if unselected > 0 {
+            not_tried.push(format!("{} that --step leaves out", plural(unselected as u64, "step")));
         }
-        table.not_tried.extend(not_tried::other_kinds(&table.steps, scope));
-        table.not_tried.extend(not_tried::without_disk(&table.steps, scope));
+        not_tried.extend(not_tried::other_kinds(rows, scope));
+        not_tried.extend(not_tried::without_disk(rows, scope));
+        not_tried.extend(not_tried::without_handler(rows, scope));
+        not_tried.extend(not_tried::without_steps(rows, scope, roles));
         if !scope.every_point {
-            table.not_tried.extend(not_tried::other_points(&table.steps, crowded.len()));
+            not_tried.extend(not_tried::other_points(rows, self.crowded.len()));
         }
-        table.not_tried.extend(not_tried::beyond_the_load(points, &nodes));
-        let all = points.list.iter().chain(&points.after_load);
-        let known = all.map(|point| (point.node.clone(), point.name())).collect();
-        Plan { table, trials, nodes, known }
+        let is_left = |name: &String| !self.awaited.contains(name) && scope.selects(name);
+        not_tried.extend(not_tried::beyond_the_load(points, &self.nodes, is_left));
     }
 
     /// Whether the node of a point also made its step in the run without faults.
@@ -94,7 +173,8 @@ impl Plan {
 /// The nodes of all roles but backing services. A backing service, such as a worker's database,
 /// is one of `[servers]`. Outside an application, so is a role that answers the nodes of another role
 /// and sends requests to none.
-fn own_programs(points: &[Point], roles: &Roles) -> BTreeSet<String> {
+fn own_programs(Observed { points: all, roles, .. }: Observed) -> BTreeSet<String> {
+    let points = &all.list;
     let mut requesting = BTreeSet::new();
     let mut serving = BTreeSet::new();
     for point in points {
@@ -109,5 +189,7 @@ fn own_programs(points: &[Point], roles: &Roles) -> BTreeSet<String> {
         let only_answers = serving.contains(role) && !requesting.contains(role);
         !roles.is_server(node) && (roles.is_application || !only_answers)
     };
-    points.iter().map(|point| &point.node).filter(is_own).cloned().collect()
+    // A node of an application may do all its work on a timer.
+    let late = all.after_load.iter().filter(|_| roles.is_application);
+    points.iter().chain(late).map(|point| &point.node).filter(is_own).cloned().collect()
 }

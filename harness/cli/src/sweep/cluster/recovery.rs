@@ -4,12 +4,12 @@
 //! node until it waits for work again. Those steps may have their usual names, and still belong to
 //! code that runs only after a restart.
 
-use super::not_tried::work_after_load;
+use super::late::is_work;
 use super::plan::Plan;
-use super::survey::Survey;
+use super::survey::{Observed, Survey};
 use super::trial::{Kind, Scope, Trial};
 use aftermath_core::points::{Point, Points};
-use aftermath_runner::steps::{Roles, Steps, WAIT_NS};
+use aftermath_runner::steps::{Steps, WAIT_NS};
 use std::collections::BTreeSet;
 
 /// A second fault is tried at no more than so many points of a step, since its runs multiply with
@@ -19,6 +19,7 @@ const POINTS_OF_STEP_MAX: usize = 2;
 /// A run after its first fault.
 pub struct Recovery<'a> {
     plan: &'a Plan,
+    observed: Observed<'a>,
     points: &'a Points,
     steps: Steps<'a>,
     /// The point of the first fault.
@@ -26,21 +27,22 @@ pub struct Recovery<'a> {
 }
 
 impl<'a> Recovery<'a> {
-    pub fn new(plan: &'a Plan, points: &'a Points, roles: &Roles, first: &'a Point) -> Self {
-        Recovery { plan, points, steps: Steps::of(&points.list, roles), first }
+    pub fn new(plan: &'a Plan, observed: Observed<'a>, first: &'a Point) -> Self {
+        let Observed { points, roles, .. } = observed;
+        Recovery { plan, observed, points, steps: Steps::of(&points.list, roles), first }
     }
 
     /// Whether the recovery went on after the load, when no second fault can come. A node that is
     /// slow to start may not even have begun it.
     pub fn outlasts_load(&self) -> bool {
-        let mut late = work_after_load(self.points, &self.plan.nodes);
+        let mut late = self.points.after_load.iter().filter(|it| is_work(it, &self.plan.nodes));
         let is_back = self.later().any(|(_, point)| self.is_usual_step_of_failed_node(point));
         !is_back || late.any(|point| !self.plan.knows(point))
     }
 
     /// The trials of these kinds of fault. The first of every step comes before the second of any.
     pub fn trials(&self, scope: &Scope, kinds: &BTreeSet<Kind>) -> Vec<Trial> {
-        let mut survey = Survey::new(self.points, &self.steps, &self.plan.nodes, scope);
+        let mut survey = Survey::new(self.observed, &self.steps, &self.plan.nodes, scope);
         survey.circumstances.ignore_backlogs();
         let recovery = self.own_points();
         let mut trials = Vec::new();

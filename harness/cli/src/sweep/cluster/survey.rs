@@ -1,30 +1,54 @@
 //! Finds the points of a run at which each kind of fault can come.
 
 use super::choice::Circumstances;
-use super::trial::{Kind, Scope, Trial};
-use aftermath_core::points::{Action, Point, Points, Side};
-use aftermath_runner::steps::{Step, Steps};
+use super::inputs::Inputs;
+use super::trial::{Form, Kind, Scope, Timing, Trial};
+use aftermath_core::points::{Action, FileChange, Message, Point, Points, Side};
+use aftermath_runner::steps::{Roles, Step, Steps};
+use aftermath_systems::protocol::{MILLISECOND, Nanos};
 use std::collections::BTreeSet;
+
+/// A node that does nothing for this long before a step may be holding work in its memory, ns.
+const WAIT_MIN_NS: Nanos = 20 * MILLISECOND;
+
+/// A fault in such a wait comes this long before the step, ns.
+const BEFORE_STEP_NS: Nanos = 10 * MILLISECOND;
+
+/// These requests touch no data, so holding one up is no different from holding up the next.
+const WITHOUT_DATA: [&str; 3] = ["connect", "BEGIN", DISCONNECT];
+const DISCONNECT: &str = "disconnect";
+
+/// What a run without a fault at a step has shown.
+#[derive(Clone, Copy)]
+pub struct Observed<'a> {
+    pub points: &'a Points,
+    pub roles: &'a Roles,
+    pub inputs: &'a Inputs<'a>,
+}
 
 /// The steps of one run, as far as they are in scope.
 pub struct Survey<'a> {
+    observed: Observed<'a>,
     steps: &'a Steps<'a>,
+    /// The circumstances of its points for all faults but overlaps, and those for overlaps.
     pub circumstances: Circumstances<'a>,
+    of_overlaps: Circumstances<'a>,
     nodes: &'a BTreeSet<String>,
-    /// The sends of servers that their clients never read.
-    unread: &'a BTreeSet<usize>,
     /// The nodes that can lose power.
     with_disk: BTreeSet<&'a str>,
+    /// Whether one of the user's programs gets requests from aftermath's client.
+    gets_requests: bool,
 }
 
 impl<'a> Survey<'a> {
-    /// `steps` are those of `points`, and `nodes` are the nodes that are swept.
+    /// `steps` are those of the observed points, and `nodes` are the nodes that are swept.
     pub fn new(
-        points: &'a Points,
+        observed: Observed<'a>,
         steps: &'a Steps<'a>,
         nodes: &'a BTreeSet<String>,
         scope: &Scope,
     ) -> Survey<'a> {
+        let Observed { points, roles, inputs } = observed;
         let mut with_disk = BTreeSet::new();
         for index in steps.list.iter().flat_map(|step| &step.points) {
             let point = &points.list[*index];
@@ -35,8 +59,20 @@ impl<'a> Survey<'a> {
                 with_disk.insert(point.node.as_str());
             }
         }
-        let circumstances = Circumstances::of(steps, &scope.followed);
-        Survey { steps, circumstances, nodes, unread: &points.unread, with_disk }
+        let all = Circumstances::of(steps, inputs);
+        Survey {
+            observed,
+            steps,
+            circumstances: all.for_failures(),
+            of_overlaps: all.for_overlaps(),
+            nodes,
+            with_disk,
+            gets_requests: points.list.iter().any(|point| is_from_client(point, roles)),
+        }
+    }
+
+    pub fn circumstances_for(&self, kind: Kind) -> &Circumstances<'a> {
+        if kind == Kind::Overlap { &self.of_overlaps } else { &self.circumstances }
     }
 
     /// Those of some points that belong to swept nodes.
@@ -48,19 +84,52 @@ impl<'a> Survey<'a> {
     /// The points of a step at which a kind of fault can come, in the order of time.
     pub fn candidates(&self, step: &Step, kind: Kind) -> Vec<usize> {
         let points = self.steps.points;
+        let Observed { roles, .. } = self.observed;
         let mut candidates = self.in_scope(&step.points);
         let mut replies = self.in_scope(&step.replies);
-        if kind == Kind::LostReply {
-            candidates.retain(|index| self.has_own_loss(*index));
-        } else {
-            replies.retain(|index| self.steps.step_of(*index).is_none());
+        match kind {
+            Kind::LostReply => candidates.retain(|index| self.has_own_loss(*index)),
+            Kind::Crash | Kind::PowerLoss | Kind::MachineLoss | Kind::Pause => {
+                replies.retain(|index| self.steps.step_of(*index).is_none());
+            }
+            Kind::LostRequest | Kind::ErrorReply | Kind::Overlap | Kind::Stop => replies.clear(),
         }
         candidates.append(&mut replies);
-        if kind == Kind::PowerLoss {
-            candidates.retain(|index| self.with_disk.contains(&*points[*index].node));
-        }
+        candidates.retain(|index| {
+            let point = &points[*index];
+            match kind {
+                Kind::Crash | Kind::LostReply | Kind::MachineLoss | Kind::Pause => true,
+                Kind::PowerLoss => self.with_disk.contains(&*point.node),
+                Kind::LostRequest => server_of(point).is_some() && !is_named(point, &[DISCONNECT]),
+                Kind::ErrorReply => {
+                    server_of(point).is_some_and(|server| roles.is_stand_in(roles.role(server)))
+                }
+                Kind::Overlap => self.can_hold_up(*index),
+                Kind::Stop => self.observed.points.with_sigterm_handler.contains(&point.node),
+            }
+        });
         candidates.sort_unstable();
         candidates
+    }
+
+    /// Whether an overlap at a point could differ from those at the points around it. Of several
+    /// changes to a file in a row, the first stands for all.
+    fn can_hold_up(&self, index: usize) -> bool {
+        let point = &self.steps.points[index];
+        let is_telling = match &point.action {
+            Action::File(FileChange::Sync, _) => false,
+            Action::File(..) => self.previous(index).is_none_or(|it| it.action != point.action),
+            Action::Send(_) => server_of(point).is_some() && !is_named(point, &WITHOUT_DATA),
+            Action::Receive(_) => is_from_client(point, self.observed.roles),
+            Action::Answer(_) | Action::Reply(..) | Action::Log(_) => false,
+        };
+        is_telling && self.observed.inputs.current(point.at_ns).is_some()
+    }
+
+    /// The point that the same node passed before this one.
+    fn previous(&self, index: usize) -> Option<&Point> {
+        let points = self.steps.points;
+        points[..index].iter().rfind(|earlier| earlier.node == points[index].node)
     }
 
     /// Whether a point is a message from a server to its client, and no other step tries its loss.
@@ -71,7 +140,7 @@ impl<'a> Survey<'a> {
         match (&point.action, peer.side) {
             (Action::Receive(_), Side::Server) => true,
             (Action::Send(_) | Action::Answer(_), Side::Client) => {
-                !self.nodes.contains(&peer.host) && !self.unread.contains(&index)
+                !self.nodes.contains(&peer.host) && !self.observed.points.unread.contains(&index)
             }
             _ => false,
         }
@@ -95,22 +164,78 @@ impl<'a> Survey<'a> {
 
     /// The trials of a fault at the chosen points of a step.
     pub fn trials(&self, step: &Step, kind: Kind, chosen: &[usize]) -> Vec<Trial> {
-        let points = self.steps.points;
-        let mut trials = Vec::new();
-        for (rank, index) in chosen.iter().enumerate() {
-            let point = &points[*index];
-            let next = self.next_effect(step, *index);
-            trials.push(Trial {
+        let mut places: Vec<(usize, Form)> = Vec::new();
+        for index in chosen {
+            places.extend(self.forms(kind, *index).into_iter().map(|form| (*index, form)));
+        }
+        if kind == Kind::Stop && !chosen.is_empty() {
+            places.extend(self.wait_before(step));
+        }
+        let trial = |(rank, (index, form)): (usize, (usize, Form))| {
+            let point = &self.steps.points[index];
+            let next = match form {
+                Form::InWait(_) => Some(point),
+                _ => self.next_effect(step, index),
+            };
+            Trial {
                 kind,
                 point: point.clone(),
                 role: step.role.clone(),
                 step: step.name.clone(),
-                before: next.filter(|_| kind != Kind::LostReply).map(|next| next.action.phrase()),
+                before: next.filter(|_| kind.interrupts()).map(|next| next.action.phrase()),
                 rank,
-                is_at_reply: self.steps.step_of(*index).is_none(),
+                is_at_reply: self.steps.step_of(index).is_none(),
                 after_ns: 0,
-            });
-        }
-        trials
+                form,
+                timing: Timing::default(),
+                stands_for: Vec::new(),
+            }
+        };
+        places.into_iter().enumerate().map(trial).collect()
     }
+
+    /// The forms in which a kind of fault is tried at a point.
+    fn forms(&self, kind: Kind, index: usize) -> Vec<Form> {
+        let inputs = self.observed.inputs;
+        match (kind, inputs.current(self.steps.points[index].at_ns)) {
+            (Kind::ErrorReply, _) => vec![Form::Usual, Form::AfterEffect],
+            (Kind::Overlap, Some(held)) => {
+                let copy = inputs.can_be_copied(held, self.gets_requests).then_some(Form::Usual);
+                let others = inputs.rivals(held).into_iter().map(|id| Form::With(id.to_string()));
+                copy.into_iter().chain(others).collect()
+            }
+            _ => vec![Form::Usual],
+        }
+    }
+
+    /// A wait that ends with this step, as that for a batch to fill does. A crash in it leaves what one
+    /// after the previous step leaves, but a handler of SIGTERM may save what is only in memory.
+    fn wait_before(&self, step: &Step) -> Option<(usize, Form)> {
+        let points = self.steps.points;
+        let follows_wait = |index: &usize| {
+            let previous_ns = self.previous(*index).map_or(0, |previous| previous.at_ns);
+            points[*index].action.has_effect() && points[*index].at_ns - previous_ns >= WAIT_MIN_NS
+        };
+        let waits: Vec<usize> =
+            self.candidates(step, Kind::Stop).into_iter().filter(follows_wait).collect();
+        let index = *waits.get(waits.len() / 2)?;
+        Some((index, Form::InWait(points[index].at_ns - BEFORE_STEP_NS)))
+    }
+}
+
+/// The host to which a point sends a request.
+fn server_of(point: &Point) -> Option<&str> {
+    let peer = point.peer.as_ref().filter(|peer| peer.side == Side::Server)?;
+    matches!(point.action, Action::Send(_)).then_some(&peer.host)
+}
+
+fn is_named(point: &Point, names: &[&str]) -> bool {
+    matches!(&point.action, Action::Send(Message::Named(name)) if names.contains(&name.as_str()))
+}
+
+/// Whether one of the user's programs receives something from aftermath's client at a point.
+fn is_from_client(point: &Point, roles: &Roles) -> bool {
+    matches!(point.action, Action::Receive(_))
+        && !roles.is_server(&point.node)
+        && point.peer.as_ref().is_some_and(|peer| !roles.is_node(&peer.host))
 }

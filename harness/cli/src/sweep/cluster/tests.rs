@@ -4,7 +4,7 @@
 //! not acknowledged is delivered again after a crash. A request whose reply is lost is sent again.
 
 use super::*;
-use aftermath_core::points::{Action, Content, FileChange, Message, Peer, Point, Side};
+use aftermath_core::points::{Action, Content, FileChange, Message, Peer, Point, Points, Side};
 use aftermath_systems::protocol::MILLISECOND;
 use proptest::prelude::*;
 use std::collections::BTreeMap;
@@ -141,7 +141,7 @@ impl Worker {
     /// The kinds of outcome that a sweep finds for each kind of fault, and its number of runs.
     fn sweep(&self, every_point: bool) -> (BTreeSet<(Kind, Outcome)>, usize) {
         let run = self.run();
-        let plan = Plan::new(&run.points, &roles(), &Scope { every_point, ..default_scope() });
+        let plan = planned(&run.points, &Scope { every_point, ..default_scope() });
         let found = plan.trials.iter().map(|trial| {
             let (order, done) = run.places[&trial.point.at_ns];
             (trial.kind, outcome(self.operations(order), done, trial.kind))
@@ -155,8 +155,16 @@ fn roles() -> Roles {
     nodes.into_iter().map(|(node, role)| (node.to_string(), role.to_string())).collect()
 }
 
+/// The kinds of fault whose outcomes the model knows.
 fn default_scope() -> Scope {
-    Scope { kinds: Kind::DEFAULT.into(), ..Scope::default() }
+    Scope { kinds: [Kind::Crash, Kind::LostReply, Kind::PowerLoss].into(), ..Scope::default() }
+}
+
+fn planned(points: &Points, scope: &Scope) -> Plan {
+    let observed = Observed { points, roles: &roles(), inputs: &Inputs::default() };
+    let mut plan = Plan::new(observed, scope);
+    plan.finish(observed, scope);
+    plan
 }
 
 fn steady(usual: &[Operation], rare: &[Operation]) -> Worker {
@@ -213,7 +221,7 @@ fn crashed_places(step: &str, handle: impl Fn(&mut Run, u64)) -> BTreeSet<usize>
         run.call(("XREADGROUP orders", 100), 50 * MILLISECOND, (order, 0));
         handle(&mut run, order);
     }
-    let plan = Plan::new(&run.points, &roles(), &default_scope());
+    let plan = planned(&run.points, &default_scope());
     let crashes = plan.trials.iter().filter(|it| it.kind == Kind::Crash && it.step == step);
     crashes.map(|trial| run.places[&trial.point.at_ns].1).collect()
 }
@@ -258,12 +266,12 @@ fn each_request_of_a_series_is_tried_unless_their_number_varies() {
 fn a_backing_service_is_left_out_unless_it_is_named() {
     let operations = [Operation::Insert, Operation::Acknowledge];
     let points = steady(&operations, &operations).run().points;
-    let plan = Plan::new(&points, &roles(), &default_scope());
+    let plan = planned(&points, &default_scope());
     assert!(plan.trials.iter().all(|trial| trial.role == "worker"));
     assert_eq!(plan.table.not_tried[0], "3 steps of db: add --role db");
 
     let scope = Scope { nodes: ["db1".to_string()].into(), ..default_scope() };
-    let plan = Plan::new(&points, &roles(), &scope);
+    let plan = planned(&points, &scope);
     let tried: BTreeSet<_> = plan.trials.iter().map(|trial| (&*trial.role, trial.kind)).collect();
     assert_eq!(tried, [("db", Kind::Crash), ("db", Kind::LostReply)].into());
 }
@@ -274,7 +282,7 @@ fn only_a_node_that_writes_to_its_disk_loses_power() {
         let mut run = Run::default();
         run.call(("POP", 10), 0, (0, 0));
         run.pass("worker1", Action::File(FileChange::Write, path.into()), None);
-        let plan = Plan::new(&run.points, &roles(), &default_scope());
+        let plan = planned(&run.points, &default_scope());
         plan.trials.iter().any(|trial| trial.kind == Kind::PowerLoss)
     };
     assert!(loses_power("journal"));
@@ -286,20 +294,77 @@ fn only_a_node_that_writes_to_its_disk_loses_power() {
 fn second_faults_come_in_the_recovery_and_not_in_the_work_after_it() {
     let operations = [Operation::Insert, Operation::Acknowledge];
     let mut run = steady(&operations, &operations).run();
-    let plan = Plan::new(&run.points, &roles(), &default_scope());
+    let plan = planned(&run.points, &default_scope());
     let first = run.points.list.last().expect("a point").clone();
-    assert!(Recovery::new(&plan, &run.points, &roles(), &first).outlasts_load());
+    let (roles, inputs) = (&roles(), &Inputs::default());
+    let observed = Observed { points: &run.points, roles, inputs };
+    assert!(Recovery::new(&plan, observed, &first).outlasts_load());
     run.now_ns += SECOND;
     run.call(("XPENDING orders", 50), 0, (0, 0));
     run.call(Operation::Acknowledge.request(), 0, (0, 0));
     run.call(("XREADGROUP orders", 100), 50 * MILLISECOND, (0, 0));
     run.call(Operation::Insert.request(), 0, (0, 0));
 
-    let recovery = Recovery::new(&plan, &run.points, &roles(), &first);
+    let recovery = Recovery::new(&plan, Observed { points: &run.points, roles, inputs }, &first);
     assert!(!recovery.outlasts_load());
     let seconds = recovery.trials(&default_scope(), &[Kind::Crash].into());
     let steps: BTreeSet<&str> = seconds.iter().map(|trial| trial.step.as_str()).collect();
     let expected = ["XPENDING orders to db1", "XACK orders to db1", "XREADGROUP orders to db1"];
     assert_eq!(steps, expected.into());
     assert!(seconds.iter().all(|trial| trial.point.at_ns > first.at_ns));
+}
+
+/// The steps at which a kind of fault gets a run of its own, if a worker makes these changes to a file.
+fn steps_with_runs(kind: Kind, file: &str, changes: &[FileChange]) -> Vec<String> {
+    let mut run = Run::default();
+    run.pass("worker1", Action::File(FileChange::Create, "own".into()), None);
+    run.call(("POP", 10), 50 * MILLISECOND, (0, 0));
+    for change in changes {
+        run.pass("worker1", Action::File(*change, file.into()), None);
+    }
+    let plan = planned(&run.points, &Scope { kinds: [kind].into(), ..Scope::default() });
+    let cells = plan.table.steps.iter().flat_map(|step| &step.faults);
+    let places = plan.trials.iter().map(|trial| 1 + trial.stands_for.len() as u64);
+    assert_eq!(places.sum::<u64>(), cells.map(|cell| cell.runs).sum::<u64>());
+    plan.trials.into_iter().map(|trial| trial.step).filter(|step| step.ends_with(file)).collect()
+}
+
+#[test]
+fn faults_that_leave_the_same_state_share_a_run() {
+    use FileChange::{Sync, Write};
+    assert_eq!(steps_with_runs(Kind::Crash, "log", &[Write, Sync]), ["write log"]);
+    assert_eq!(steps_with_runs(Kind::PowerLoss, "log", &[Write, Sync]), ["sync log"]);
+    // This write may be its own sync, and the next one is not on the node's disk.
+    assert_eq!(steps_with_runs(Kind::PowerLoss, "log", &[Write]), ["write log"]);
+    assert_eq!(steps_with_runs(Kind::PowerLoss, "$RUN/log", &[Write, Sync]).len(), 2);
+    // A mapped file changes without a write.
+    assert_eq!(steps_with_runs(Kind::Crash, "log", &[Sync]), ["sync log"]);
+}
+
+#[test]
+fn sigterm_is_sent_only_to_a_handler_and_also_in_the_wait_before_a_step() {
+    let mut run = Run::default();
+    run.call(("POP", 10), 0, (0, 0));
+    run.now_ns += SECOND;
+    run.call(("INSERT payments", 10), 0, (0, 0));
+    let scope = Scope { kinds: [Kind::Stop, Kind::ErrorReply].into(), ..Scope::default() };
+    let plan = planned(&run.points, &scope);
+    assert!(plan.trials.is_empty());
+    for start in ["process-stop of worker, where no handler", "error-reply, since no step"] {
+        assert!(plan.table.not_tried.iter().any(|clause| clause.starts_with(start)), "{start}");
+    }
+
+    run.points.with_sigterm_handler.insert("worker1".into());
+    let plan = planned(&run.points, &scope);
+    let places = plan.trials.iter().map(|it| (&*it.step, matches!(it.form, Form::InWait(_))));
+    let insert = "INSERT payments to db1";
+    assert_eq!(Vec::from_iter(places), [("POP to db1", false), (insert, false), (insert, true)]);
+}
+
+#[test]
+fn a_step_is_selected_by_its_name_with_or_without_its_operation() {
+    let selects = |part: &str| {
+        Scope { steps: vec![part.into()], ..Scope::default() }.selects("POST /rpc#charge to bank1")
+    };
+    assert!(selects("POST /rpc to bank1") && selects("#charge") && !selects("#refund"));
 }

@@ -1,10 +1,9 @@
 //! What a sweep is asked to try, and one fault at one point.
 
-use aftermath_core::points::Point;
-use aftermath_runner::steps::Step;
+use aftermath_core::points::{Point, without_operation};
+use aftermath_record::program_steps::TriedStep;
 use aftermath_systems::protocol::Nanos;
 use std::collections::BTreeSet;
-use std::ops::Range;
 
 /// A fault that a sweep can inject at a step.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -12,16 +11,31 @@ pub enum Kind {
     Crash,
     LostReply,
     PowerLoss,
+    LostRequest,
+    ErrorReply,
+    Overlap,
+    Stop,
     MachineLoss,
     Pause,
 }
 
 impl Kind {
-    pub const ALL: [Kind; 5] =
-        [Kind::Crash, Kind::LostReply, Kind::PowerLoss, Kind::MachineLoss, Kind::Pause];
+    pub const ALL: [Kind; 9] = [
+        Kind::Crash,
+        Kind::LostReply,
+        Kind::PowerLoss,
+        Kind::LostRequest,
+        Kind::ErrorReply,
+        Kind::Overlap,
+        Kind::Stop,
+        Kind::MachineLoss,
+        Kind::Pause,
+    ];
 
-    /// The kinds of a sweep without `--faults`.
-    pub const DEFAULT: [Kind; 3] = [Kind::Crash, Kind::LostReply, Kind::PowerLoss];
+    /// Whether a sweep without `--faults` has it.
+    pub fn is_default(self) -> bool {
+        !matches!(self, Kind::MachineLoss | Kind::Pause)
+    }
 
     /// Its name in scenarios.
     pub fn name(self) -> &'static str {
@@ -29,9 +43,18 @@ impl Kind {
             Kind::Crash => "process-crash",
             Kind::LostReply => "lost-reply",
             Kind::PowerLoss => "power-loss",
+            Kind::LostRequest => "lost-request",
+            Kind::ErrorReply => "error-reply",
+            Kind::Overlap => "overlap",
+            Kind::Stop => "process-stop",
             Kind::MachineLoss => "machine-loss",
             Kind::Pause => "pause",
         }
+    }
+
+    /// Whether it takes its node down or freezes it, so that the next step does not come.
+    pub fn interrupts(self) -> bool {
+        self.kills() || matches!(self, Kind::Stop | Kind::Pause)
     }
 
     pub fn kills(self) -> bool {
@@ -50,13 +73,14 @@ pub struct Scope {
     /// Whether the user has named the kinds. A power loss then also hits nodes that write no file.
     pub has_named_kinds: bool,
     pub every_point: bool,
-    /// The periods in which an application handles an input that a later one refers to.
-    pub followed: Vec<Range<Nanos>>,
 }
 
 impl Scope {
-    pub fn selects(&self, step: &Step) -> bool {
-        self.steps.is_empty() || self.steps.iter().any(|part| step.name.contains(part))
+    /// Whether the step with this name is to be swept.
+    pub fn selects(&self, step: &str) -> bool {
+        let shared = without_operation(step).unwrap_or_default();
+        let is_named = |part: &String| step.contains(part) || shared.contains(part);
+        self.steps.is_empty() || self.steps.iter().any(is_named)
     }
 }
 
@@ -76,4 +100,37 @@ pub struct Trial {
     pub is_at_reply: bool,
     /// The least `workload.after` with which the point lies within the load, ns.
     pub after_ns: Nanos,
+    pub form: Form,
+    pub timing: Timing,
+    /// The places of other trials that would leave the same state, and that are therefore not made.
+    pub stands_for: Vec<TriedStep>,
+}
+
+impl Trial {
+    /// Its place in the table.
+    pub fn cell(&self) -> TriedStep {
+        let fault = self.kind.name().to_string();
+        TriedStep { role: self.role.clone(), step: self.step.clone(), fault }
+    }
+}
+
+/// How a fault differs from the usual one of its kind.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub enum Form {
+    Usual,
+    /// An error reply comes after the call has taken effect.
+    AfterEffect,
+    /// An overlap sends the input with this id, and no copy.
+    With(String),
+    /// The fault comes at this time, while the node waits to make its step, ns.
+    InWait(Nanos),
+}
+
+/// How the load is changed so that it meets a step which comes late.
+#[derive(Clone, Copy, Default, PartialEq, Eq, Debug)]
+pub struct Timing {
+    /// All inputs come this much later, ns.
+    pub delay_ns: Nanos,
+    /// The load lasts at least this long, ns.
+    pub length_ns: Nanos,
 }

@@ -1,0 +1,109 @@
+"""Sells the two tickets of a concert. Each design survives a crash at any step.
+
+| DESIGN | what happens when two requests overlap |
+|---|---|
+| check-then-act | two copies of a request both find no sale |
+| read-modify-write | two buyers both find a ticket left |
+| lock | the second waits |
+| try-lock | the second gets 409 |
+
+SERVER is "threads", "processes" or "event loop".
+"""
+
+import asyncio
+import json
+import os
+import socketserver
+import sqlite3
+from contextlib import closing
+from http.client import HTTPConnection
+from http.server import BaseHTTPRequestHandler, HTTPServer
+
+DESIGN = os.environ["DESIGN"]
+
+main_connection = sqlite3.connect("app.db")
+main_connection.executescript("""
+    pragma journal_mode = wal;
+    create table if not exists sales (buyer, has_ticket);
+    create table if not exists stock (id primary key, tickets);
+    insert or ignore into stock values (1, 2);
+""")
+main_connection.close()
+
+
+def connect():
+    timeout = 0 if DESIGN == "try-lock" else 5
+    return closing(sqlite3.connect("app.db", isolation_level=None, timeout=timeout))
+
+
+def look(database, buyer):
+    """Returns the tickets that are left, or None if the buyer has been served."""
+    if database.execute("select 1 from sales where buyer = ?", [buyer]).fetchone():
+        return None
+    return database.execute("select tickets from stock").fetchone()[0]
+
+
+def sell(database, buyer, tickets):
+    if tickets is not None:
+        database.execute("insert into sales values (?, ?)", [buyer, tickets > 0])
+        database.execute("update stock set tickets = ?", [max(tickets - 1, 0)])
+
+
+def handle(buyer):
+    with closing(HTTPConnection("checks")) as checks:
+        checks.request("GET", "/fraud")
+        checks.getresponse()
+    with connect() as database:
+        early = None if DESIGN.endswith("lock") else look(database, buyer)
+        try:
+            database.execute("begin immediate")
+        except sqlite3.OperationalError:
+            return 409
+        tickets = look(database, buyer)
+        if DESIGN == "check-then-act" and early is not None:
+            tickets = database.execute("select tickets from stock").fetchone()[0]
+        elif DESIGN == "read-modify-write" and tickets is not None:
+            tickets = early
+        sell(database, buyer, tickets)
+        database.execute("commit")
+    return 204
+
+
+class Api(BaseHTTPRequestHandler):
+    def do_POST(self):
+        order = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
+        self.send_response(handle(order["id"]))
+        self.end_headers()
+
+
+async def serve_in_loop():
+    """Asks a fraud check between the look and the sale, and only there can another request run."""
+    lock = asyncio.Lock()
+
+    async def answer(reader, writer):
+        head = (await reader.read(4096)).decode()
+        if not head:
+            return
+        buyer = json.loads(head.partition("\r\n\r\n")[2])["id"]
+        async with lock if DESIGN == "lock" else asyncio.Lock():
+            with connect() as database:
+                tickets = look(database, buyer)
+                check_reader, check_writer = await asyncio.open_connection("checks", 80)
+                check_writer.write(b"GET /fraud HTTP/1.0\r\n\r\n")
+                await check_reader.read()
+                check_writer.close()
+                database.execute("begin")
+                sell(database, buyer, tickets)
+                database.execute("commit")
+        writer.write(b"HTTP/1.0 204 No Content\r\n\r\n")
+        writer.close()
+
+    await (await asyncio.start_server(answer, "0.0.0.0", 8000)).serve_forever()
+
+
+if os.environ["SERVER"] == "event loop":
+    asyncio.run(serve_in_loop())
+else:
+    forks = os.environ["SERVER"] == "processes"
+    mixin = socketserver.ForkingMixIn if forks else socketserver.ThreadingMixIn
+    type("Server", (mixin, HTTPServer), {})(("0.0.0.0", 8000), Api).serve_forever()

@@ -1,0 +1,71 @@
+//! Requests that overlap, in threads, in several processes and in an event loop.
+
+use super::project::Project;
+use aftermath_record::record::{Record, Status};
+use std::collections::BTreeSet;
+
+const SCENARIO: &str = r#"
+drain_within = "2s"
+servers.checks = "http"
+nodes = [{ role = "api", start = 'exec python3 -S "$HERE/tickets.py"' }]
+inputs.buyers = { http = "POST http://api:8000/tickets", count = 4 }
+outputs.sales = { sqlite = "app.db", sql = "select * from sales", key = ["buyer"] }
+outputs.stock = { sqlite = "app.db", sql = "select * from stock", key = ["id"] }
+"#;
+
+fn project(server: &str, design: &str, lines: &str) -> Project {
+    let vars = format!("vars = {{ SERVER = '{server}', DESIGN = '{design}' }}");
+    Project::of_program("tickets.py", &format!("{vars}{SCENARIO}{lines}"))
+}
+
+/// The run in which the second buyer, who gets the last ticket, is held up at a step.
+fn overlap(server: &str, design: &str, rival: &str, step: &str) -> Record {
+    let at = format!("{{ step = '{step}', during = ['50ms', '150ms'] }}");
+    let fault = format!("overlap = {{ node = 'api1', with = '{rival}' }}, at = {at}, for = '1s'");
+    project(server, design, &format!("fault = [{{ {fault} }}]")).run_once()
+}
+
+#[test]
+#[ignore = "gate"]
+fn a_copy_finds_check_then_act_and_only_the_next_input_finds_a_lost_update() {
+    let run = |design, rival| overlap("threads", design, rival, "write app.db-wal");
+    assert_eq!(run("check-then-act", "copy").counts.duplicates, 1);
+    assert_eq!(run("check-then-act", "next").status, Status::Held);
+    assert_eq!(run("read-modify-write", "copy").status, Status::Held);
+
+    // Who gets the last ticket depends on the order, and no order sells it twice.
+    let oversold = run("read-modify-write", "next");
+    assert_eq!((oversold.status, oversold.counts.wrong), (Status::Broken, 1));
+    let causes = &oversold.application().unwrap().causes;
+    assert_eq!(causes, &["buyers-2 and buyers-3 give this in neither order"]);
+}
+
+#[test]
+#[ignore = "gate"]
+fn a_loser_is_sent_again_and_the_swapped_order_holds() {
+    let refused = overlap("processes", "try-lock", "next", "write app.db-wal");
+    assert_eq!(refused.status, Status::Held, "{:?}", refused.reasons);
+    let inputs = refused.application().unwrap();
+    assert_eq!((inputs.acknowledged, inputs.resent), (4, 1));
+
+    // The last buyer overtakes one who has not taken the lock yet, and gets the last ticket.
+    let swapped = overlap("threads", "lock", "buyers-4", "GET /fraud to checks1");
+    assert_eq!(swapped.status, Status::Held, "{:?}", swapped.reasons);
+}
+
+mod wide {
+    use super::*;
+
+    #[test]
+    #[ignore = "wide"]
+    fn a_sweep_breaks_the_racy_designs_of_every_kind_of_server_and_no_other() {
+        for server in ["threads", "processes", "event loop"] {
+            for (design, worst) in [("read-modify-write", Status::Broken), ("lock", Status::Held)] {
+                let project = project(server, design, "");
+                project.aftermath(&["sweep", "app.toml", "--faults", "overlap"]);
+                let statuses = BTreeSet::from_iter(project.records().iter().map(|run| run.status));
+                assert_eq!(statuses, [Status::Held, worst].into(), "{server}, {design}");
+            }
+        }
+    }
+}
