@@ -80,14 +80,14 @@ const ALL: &[Template] = &[
     #[cfg(all(feature = "real", target_os = "linux"))]
     Template {
         name: "app",
-        summary: "a Python shop with two bugs, crashed at every step",
+        summary: "a Python shop with three bugs, and faults at every step",
         files: &[
             ("shop.toml", include_str!("../templates/app/shop.toml")),
             ("shop.py", include_str!("../templates/app/shop.py")),
             ("test_shop.py", include_str!("../templates/app/test_shop.py")),
         ],
         command: "aftermath sweep shop.toml",
-        next_step: "It finds the two bugs of the case `buggy`, and therefore exits with 1.\n\
+        next_step: "It finds the three bugs of the case `buggy`, and therefore exits with 1.\n\
                     Then put your own programs, inputs and outputs into shop.toml.\n\
                     `pytest` runs the same sweep as a test.",
     },

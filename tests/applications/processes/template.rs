@@ -16,7 +16,7 @@ const FINDINGS: [&str; 3] = [
 
 #[test]
 #[ignore = "gate"]
-fn both_bugs_are_found_and_a_finding_repeats() {
+fn the_bugs_of_a_crash_are_found_and_a_finding_repeats() {
     let project = Project::impatient_shop();
     let sweep = [&["sweep", "shop.toml", "--case", "buggy"], &NARROWED[..]].concat();
     project.aftermath(&sweep).exits(1);
@@ -66,6 +66,7 @@ mod wide {
         let (buggy, correct): (Vec<_>, Vec<_>) =
             project.records().into_iter().partition(|record| record.run.case == "buggy");
         assert!(findings(&buggy).is_superset(&FINDINGS.map(String::from).into()));
+        assert!(findings(&buggy).contains("write shop.db-wal: duplicated orders"));
         assert!(buggy.iter().all(|record| record.status != Status::Inconclusive));
         assert!(correct.len() > 10 && correct.iter().all(|record| record.status == Status::Held));
     }
@@ -80,7 +81,7 @@ mod wide {
         let ran = finish(project.command(pytest.trim())).exits(0);
         assert!(ran.stdout.contains("2 passed"), "{}", ran.stdout);
 
-        project.edit("shop.py", "if not IS_BUGGY:", "if False:");
+        project.edit("shop.py", "headers[\"Idempotency-Key\"] = order", "pass");
         let mut first_test = project.command(pytest.trim());
         first_test.args(["-k", "no_fault"]);
         let ran = finish(first_test).exits(1);

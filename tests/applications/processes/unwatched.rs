@@ -50,13 +50,14 @@ fn an_output_that_has_only_some_orders_is_blind() {
 #[ignore = "gate"]
 fn a_filter_that_writes_only_its_position_and_a_log_holds() {
     let project = shop_with("[outputs.orders]\nsqlite = 'shop.db'\nsql = 'select * from orders'");
-    let filter = "    database.execute('create table if not exists offsets (name primary key, id)')
+    let filter = "def store(order, amount):
+    database = sqlite3.connect('shop.db', isolation_level=None)
+    database.execute('create table if not exists offsets (name primary key, id)')
     database.execute('insert or replace into offsets values (1, ?)', [order])
     print('got', order, file=open('shop.log', 'a'))
     if amount == 7:
-        return
-    # A customer";
-    project.edit("shop.py", "    # A customer", filter);
+        return";
+    project.edit("shop.py", "def store(order: str, amount: int) -> None:", filter);
     sweep(&project, "correct", 0);
 }
 
