@@ -80,7 +80,7 @@ impl<'a> Circumstances<'a> {
             let own: Vec<(usize, usize)> =
                 indices.iter().filter_map(|index| Some((*index, steps.step_of(*index)?))).collect();
             all.add_neighbours(&own, &sizes);
-            all.add_paths(&own, &sizes, &mut paths);
+            all.add_paths(&own, &all.starts_of_inputs(&own, inputs), &sizes, &mut paths);
             all.add_backlogs(&indices);
             all.add_positions(node, &indices);
         }
@@ -163,19 +163,33 @@ impl<'a> Circumstances<'a> {
         }
     }
 
+    /// The places in `own` at which the work on an input begins. A node that reads its inputs from
+    /// files has no step for that, so the times at which they were sent take its place.
+    fn starts_of_inputs(&self, own: &[(usize, usize)], inputs: &Inputs) -> Vec<usize> {
+        let places = 0..own.len();
+        let is_input = |place: &usize| self.steps.list[own[*place].1].is_input;
+        let current = |place: usize| inputs.current(self.steps.points[own[place].0].at_ns);
+        if places.clone().any(|place| is_input(&place))
+            || places.clone().all(|it| current(it).is_none())
+        {
+            return places.filter(is_input).collect();
+        }
+        let is_first = |place: &usize| *place == 0 || current(*place) != current(place - 1);
+        places.filter(is_first).chain([own.len()]).collect()
+    }
+
     /// A path has each of its steps once, so that the size of a batch does not matter. The points
     /// before the first input and after the last lie on no whole path.
     fn add_paths(
         &mut self,
         own: &[(usize, usize)],
+        starts: &[usize],
         sizes: &BTreeMap<usize, u64>,
         numbers: &mut BTreeMap<Vec<(usize, Option<u64>)>, usize>,
     ) {
-        let is_input = |place: &usize| self.steps.list[own[*place].1].is_input;
-        let inputs: Vec<usize> = (0..own.len()).filter(is_input).collect();
         let mut series: BTreeMap<(usize, usize), Vec<Vec<usize>>> = BTreeMap::new();
         let mut previous: &[(usize, usize)] = &[];
-        for ends in inputs.windows(2) {
+        for ends in starts.windows(2) {
             let stretch = &own[ends[0]..ends[1]];
             let mut path = Vec::new();
             for (index, step) in stretch {
