@@ -18,6 +18,7 @@ pub struct Keys(BTreeMap<String, First>);
 struct First {
     number: u64,
     request: String,
+    only_reads: bool,
     is_in_flight: bool,
 }
 
@@ -36,6 +37,8 @@ impl Keys {
         // A session may send its key with every request, and one that only reads needs none.
         let repetition = if call.only_reads() {
             Repetition::Exact
+        } else if first.only_reads {
+            return None;
         } else if first.request != fingerprint(call) {
             Repetition::Different
         } else if first.is_in_flight {
@@ -51,7 +54,12 @@ impl Keys {
         if let Some(key) = &call.idempotency_key {
             self.0.insert(
                 key.clone(),
-                First { number, request: fingerprint(call), is_in_flight: true },
+                First {
+                    number,
+                    request: fingerprint(call),
+                    only_reads: call.only_reads(),
+                    is_in_flight: true,
+                },
             );
         }
     }

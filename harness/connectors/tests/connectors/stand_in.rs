@@ -137,6 +137,9 @@ fn a_key_is_refused_with_another_request_unless_the_stand_in_is_lenient() {
     assert_eq!(Vec::from_iter(refused), [("POST /charges", false), ("POST /refunds", false)]);
 
     assert_eq!(Bank::start_as(&folder, 0, true).ask(&charge("a", 2)), receipt(1));
+
+    bank.ask("GET /customers HTTP/1.1\r\nIdempotency-Key: b\r\n\r\n");
+    assert_eq!(bank.ask(&charge("b", 2)), receipt(3));
 }
 
 #[test]
