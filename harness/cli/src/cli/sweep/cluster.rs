@@ -313,6 +313,7 @@ fn settings(args: &SweepArgs, spec: &ClusterSpec) -> Result<Settings, String> {
             kinds,
             has_named_kinds: !is_default,
             every_point: args.every_point,
+            has_own_faults: args.keep_faults,
         },
         keeps_faults: args.keep_faults,
         down_ns: down_ns("--for", args.for_ns)?,

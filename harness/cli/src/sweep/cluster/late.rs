@@ -16,7 +16,7 @@ use std::collections::BTreeSet;
 const GROUP_NS: Nanos = SECOND;
 
 /// A sweep waits for so many timers.
-const GROUPS_MAX: usize = 4;
+pub const TIMERS_MAX: usize = 4;
 
 /// A new step that comes this soon after the last input is a part of the work on it, ns.
 const AT_ONCE_NS: Nanos = 50 * MILLISECOND;
@@ -56,7 +56,6 @@ pub fn timers(
             None => timers.push(Timer { at_ns: point.at_ns, steps: [point.name()].into() }),
         }
     }
-    timers.truncate(GROUPS_MAX);
     timers
 }
 

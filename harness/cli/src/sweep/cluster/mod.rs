@@ -187,17 +187,18 @@ impl<'a> ClusterSweep<'a> {
     fn add_late_steps(&self, plan: &mut Plan, first_run: &Recorded) {
         let Some(application) = &self.spec.application else { return };
         let scope = &self.settings.scope;
-        let run_with = |timing| self.run(&self.case_timed(timing), 0, &RealRuns::default());
-        for timer in late::timers(first_run, &Roles::of(self.spec), &plan.nodes, scope) {
+        let run_with = |timing| self.run(&self.case_timed(timing), 0, &RealRuns::default()).1;
+        let timers = late::timers(first_run, &Roles::of(self.spec), &plan.nodes, scope);
+        plan.late.extend(timers.iter().flat_map(|timer| timer.steps.clone()));
+        for timer in timers.iter().take(late::TIMERS_MAX) {
             let mut timing = timer.timing(application);
-            let (mut record, mut run) = run_with(timing);
+            let mut run = run_with(timing);
             if let Some(corrected) = timer.corrected(timing, &run, application) {
                 timing = corrected;
-                (record, run) = run_with(timing);
+                run = run_with(timing);
             }
-            if record.status == Status::Held {
-                self.observe(&run, |observed| plan.add_late(observed, scope, timing, &timer.steps));
-            }
+            // If this run has not held, its trials will not either, and they will say why.
+            self.observe(&run, |observed| plan.add_late(observed, scope, timing, &timer.steps));
         }
     }
 

@@ -1,9 +1,8 @@
 //! Says what a sweep leaves out, and which option would add it. Each function returns clauses for
 //! the list below the table.
 
-use super::late::is_work;
 use super::trial::{Kind, Scope};
-use aftermath_core::points::{Point, Points};
+use aftermath_core::points::Points;
 use aftermath_record::program_steps::PlannedStep;
 use aftermath_record::words::{distinct, list, plural};
 use aftermath_runner::steps::{Roles, Step};
@@ -93,15 +92,8 @@ pub fn other_points(steps: &[PlannedStep], crowded: usize) -> Option<String> {
     steps.iter().any(is_sampled).then(|| clause.to_string())
 }
 
-/// Says which steps of the swept nodes lie outside the listed part of the load, as far as
-/// `is_left` accepts their names.
-pub fn beyond_the_load(
-    points: &Points,
-    nodes: &BTreeSet<String>,
-    is_left: impl Fn(&String) -> bool,
-) -> Vec<String> {
-    let late = points.after_load.iter().filter(|point| is_work(point, nodes));
-    let names: BTreeSet<String> = late.map(Point::name).filter(is_left).collect();
+/// Says what lies outside the listed part of the load: the steps with these names, and what was cut.
+pub fn beyond_the_load(points: &Points, names: &BTreeSet<String>) -> Vec<String> {
     let mut clauses = Vec::new();
     if !names.is_empty() {
         let count = plural(names.len() as u64, "step");

@@ -1,6 +1,7 @@
 //! Plans the runs of a sweep from the points of a run without faults.
 
 use super::choice::Chosen;
+use super::late::is_work;
 use super::survey::{Observed, Survey};
 use super::trial::{Kind, Scope, Timing, Trial};
 use super::{not_tried, twins};
@@ -26,7 +27,9 @@ pub struct Plan {
     known: BTreeSet<(String, String)>,
     /// The names of the steps with circumstances that no trial meets.
     crowded: BTreeSet<String>,
-    /// The names of the late steps that another load has met.
+    /// The names of the steps that timers make after the load.
+    pub late: BTreeSet<String>,
+    /// Those of them that another load has met.
     awaited: BTreeSet<String>,
 }
 
@@ -44,6 +47,7 @@ impl Plan {
             // An application makes its second reference run together with the first run.
             runs_made: if roles.is_application { 2 } else { 1 },
             crowded: BTreeSet::new(),
+            late: BTreeSet::new(),
             awaited: BTreeSet::new(),
         };
         plan.add(observed, scope, Timing::default(), |_| true);
@@ -104,14 +108,21 @@ impl Plan {
                 if !chosen.is_complete {
                     self.crowded.insert(step.name.clone());
                 }
-                let own = survey.trials(step, kind, &chosen.points);
+                let mut own = survey.trials(step, kind, &chosen.points);
+                if kind == Kind::Stop && is_asked {
+                    own.extend(survey.stop_in_wait(step, own.len()));
+                }
                 self.enter(step, count, kind, own.len() as u64);
                 trials.extend(own.into_iter().map(|trial| Trial { timing, ..trial }));
             }
             self.row(step, count);
         }
         trials.sort_by_key(|trial| trial.rank);
-        self.trials.extend(if scope.every_point { trials } else { twins::merge(trials, points) });
+        self.trials.extend(if scope.every_point || scope.has_own_faults {
+            trials
+        } else {
+            twins::merge(trials, points)
+        });
         self.trials.sort_by_key(|trial| trial.rank);
     }
 
@@ -160,8 +171,11 @@ impl Plan {
         if !scope.every_point {
             not_tried.extend(not_tried::other_points(rows, self.crowded.len()));
         }
-        let is_left = |name: &String| !self.awaited.contains(name) && scope.selects(name);
-        not_tried.extend(not_tried::beyond_the_load(points, &self.nodes, is_left));
+        let after_load = points.after_load.iter().filter(|point| is_work(point, &self.nodes));
+        let mut late: BTreeSet<String> =
+            after_load.map(Point::name).chain(self.late.clone()).collect();
+        late.retain(|name| !self.awaited.contains(name) && scope.selects(name));
+        not_tried.extend(not_tried::beyond_the_load(points, &late));
     }
 
     /// Whether the node of a point also made its step in the run without faults.

@@ -168,30 +168,29 @@ impl<'a> Survey<'a> {
         for index in chosen {
             places.extend(self.forms(kind, *index).into_iter().map(|form| (*index, form)));
         }
-        if kind == Kind::Stop && !chosen.is_empty() {
-            places.extend(self.wait_before(step));
-        }
-        let trial = |(rank, (index, form)): (usize, (usize, Form))| {
-            let point = &self.steps.points[index];
-            let next = match form {
-                Form::InWait(_) => Some(point),
-                _ => self.next_effect(step, index),
-            };
-            Trial {
-                kind,
-                point: point.clone(),
-                role: step.role.clone(),
-                step: step.name.clone(),
-                before: next.filter(|_| kind.interrupts()).map(|next| next.action.phrase()),
-                rank,
-                is_at_reply: self.steps.step_of(index).is_none(),
-                after_ns: 0,
-                form,
-                timing: Timing::default(),
-                stands_for: Vec::new(),
-            }
+        let ranked = places.into_iter().enumerate();
+        ranked.map(|(rank, (index, form))| self.trial(step, kind, index, form, rank)).collect()
+    }
+
+    fn trial(&self, step: &Step, kind: Kind, index: usize, form: Form, rank: usize) -> Trial {
+        let point = &self.steps.points[index];
+        let next = match form {
+            Form::InWait(_) => Some(point),
+            _ => self.next_effect(step, index),
         };
-        places.into_iter().enumerate().map(trial).collect()
+        Trial {
+            kind,
+            point: point.clone(),
+            role: step.role.clone(),
+            step: step.name.clone(),
+            before: next.filter(|_| kind.interrupts()).map(|next| next.action.phrase()),
+            rank,
+            is_at_reply: self.steps.step_of(index).is_none(),
+            after_ns: 0,
+            form,
+            timing: Timing::default(),
+            stands_for: Vec::new(),
+        }
     }
 
     /// The forms in which a kind of fault is tried at a point.
@@ -208,9 +207,9 @@ impl<'a> Survey<'a> {
         }
     }
 
-    /// A wait that ends with this step, as that for a batch to fill does. A crash in it leaves what one
+    /// SIGTERM in a wait that ends with this step, as that for a batch does. A crash there leaves what one
     /// after the previous step leaves, but a handler of SIGTERM may save what is only in memory.
-    fn wait_before(&self, step: &Step) -> Option<(usize, Form)> {
+    pub fn stop_in_wait(&self, step: &Step, rank: usize) -> Option<Trial> {
         let points = self.steps.points;
         let follows_wait = |index: &usize| {
             let previous_ns = self.previous(*index).map_or(0, |previous| previous.at_ns);
@@ -219,7 +218,8 @@ impl<'a> Survey<'a> {
         let waits: Vec<usize> =
             self.candidates(step, Kind::Stop).into_iter().filter(follows_wait).collect();
         let index = *waits.get(waits.len() / 2)?;
-        Some((index, Form::InWait(points[index].at_ns - BEFORE_STEP_NS)))
+        let form = Form::InWait(points[index].at_ns - BEFORE_STEP_NS);
+        Some(self.trial(step, Kind::Stop, index, form, rank))
     }
 }
 

@@ -73,6 +73,8 @@ pub struct Scope {
     /// Whether the user has named the kinds. A power loss then also hits nodes that write no file.
     pub has_named_kinds: bool,
     pub every_point: bool,
+    /// Whether the runs also have faults of the scenario, which can change what a crash leaves.
+    pub has_own_faults: bool,
 }
 
 impl Scope {
