@@ -53,6 +53,16 @@ fn a_loser_is_sent_again_and_the_swapped_order_holds() {
     assert_eq!(swapped.status, Status::Held, "{:?}", swapped.reasons);
 }
 
+#[test]
+#[ignore = "gate"]
+fn two_accepted_bookings_are_broken_although_the_rows_are_those_of_one() {
+    let fault = "overlap = { node = 'api1', with = 'next' }, at.step = 'write app.db-wal'";
+    let project = project("threads", "one seat", &format!("fault = [{{ {fault}, for = '1s' }}]"));
+    let record = project.run_once();
+    assert_eq!(record.status, Status::Broken, "{:?}", record.reasons);
+    assert!(record.reasons[0].contains("buyers-1 and buyers-2 were both accepted"));
+}
+
 mod wide {
     use super::*;
 

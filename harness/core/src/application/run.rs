@@ -63,19 +63,12 @@ pub struct Goal {
 impl Goal {
     /// Whether an output has all of these rows. If there are none, it must have none either.
     pub fn is_met(&self, rows: &[Row]) -> bool {
-        self.distance(rows) == 0
-    }
-
-    /// The number of rows that keep an output from meeting it.
-    pub fn distance(&self, rows: &[Row]) -> u64 {
         if self.rows.is_empty() {
-            return rows.iter().filter(|row| !is_beside(row)).count() as u64;
+            return rows.iter().all(is_beside);
         }
         let present = counted(self.view.reduce(rows));
-        let missing = |(row, count): (&Row, u64)| {
-            count.saturating_sub(present.get(row).copied().unwrap_or(0))
-        };
-        counted(&self.rows).into_iter().map(missing).sum()
+        let wanted = counted(&self.rows);
+        wanted.into_iter().all(|(row, count)| present.get(row).is_some_and(|own| *own >= count))
     }
 }
 
@@ -118,6 +111,8 @@ pub struct Overlapped {
     pub rival: usize,
     /// Whether `held` had its answer by then, so that its work went on in the background.
     pub was_answered: bool,
+    /// Whether the rival was refused so far ahead of its turn, and was sent again in its turn.
+    pub is_put_off: bool,
 }
 
 /// A call that a stand-in has refused, because it knew its idempotency key.
@@ -140,6 +135,8 @@ pub struct Sent {
     pub unknown: u32,
     /// Whether the application refused its last attempt, as with an HTTP status of 400.
     pub is_rejected: bool,
+    /// Whether that refusal may only be for now, as one with the status 409.
+    pub is_conflict: bool,
     /// The attempts that it had refused before that one.
     pub earlier_rejections: u32,
     /// Whether it was sent again after the probe, because it had been refused.
@@ -155,6 +152,21 @@ pub struct Sent {
 }
 
 impl Sent {
+    /// Adds further attempts. The message is acknowledged if any of them is.
+    pub fn add(&mut self, further: Sent) {
+        let (decisive, other) = match self.acknowledged_ns {
+            Some(_) => (self.clone(), further),
+            None => (further, self.clone()),
+        };
+        *self = Sent {
+            unknown: decisive.unknown + other.unknown + u32::from(other.acknowledged_ns.is_some()),
+            earlier_rejections: decisive.earlier_rejections
+                + other.earlier_rejections
+                + u32::from(other.is_rejected),
+            ..decisive
+        };
+    }
+
     /// The attempts that may have reached the application.
     pub fn attempts(&self) -> u32 {
         let is_answered = self.acknowledged_ns.is_some() || self.is_rejected;

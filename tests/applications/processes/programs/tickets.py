@@ -4,6 +4,7 @@
 |---|---|
 | check-then-act | two copies of a request both find no sale |
 | read-modify-write | two buyers both find a ticket left |
+| one seat | the same, and the later one replaces the first as the only owner |
 | lock | the second waits |
 | try-lock | the second gets 409 |
 
@@ -49,6 +50,16 @@ def sell(database, buyer, tickets):
         database.execute("update stock set tickets = ?", [max(tickets - 1, 0)])
 
 
+def book_seat(database, buyer, tickets):
+    if tickets == 0:
+        return 422
+    if tickets is not None:
+        database.execute("replace into sales (rowid, buyer, has_ticket) values (1, ?, 1)", [buyer])
+        database.execute("update stock set tickets = 0")
+    database.execute("commit")
+    return 204
+
+
 def handle(buyer):
     with closing(HTTPConnection("checks")) as checks:
         checks.request("GET", "/fraud")
@@ -59,6 +70,8 @@ def handle(buyer):
             database.execute("begin immediate")
         except sqlite3.OperationalError:
             return 409
+        if DESIGN == "one seat":
+            return book_seat(database, buyer, early)
         tickets = look(database, buyer)
         if DESIGN == "check-then-act" and early is not None:
             tickets = database.execute("select tickets from stock").fetchone()[0]

@@ -1,13 +1,17 @@
 //! Judges a run in which two inputs overlapped. It must equal a run that gets them one after the
 //! other, in either order, and one order must explain all outputs.
 //!
-//! Only those two can have changed places if the held one was still unanswered, or if the application
+//! Only those two can have changed places if the held one waited for its answer, or if the application
 //! finishes each input before the next is due. A worker that lags behind may have been held up in an
 //! earlier input, so there a difference that depends on the order is still [excused](super::excuses).
 
 use super::comparison::{Comparison, Explained};
+use super::differences::Misplaced;
 use super::references::final_rows;
 use aftermath_core::application::{Overlapped, Row};
+use aftermath_core::check::Operation;
+use aftermath_core::points::Action;
+use aftermath_core::workload::Recorded;
 use aftermath_systems::protocol::Nanos;
 use std::collections::BTreeSet;
 
@@ -29,14 +33,21 @@ pub fn explain(comparison: &Comparison, group: &[usize]) -> Result<Explained, St
     let may_swap = |pair: &Overlapped| !(pair.was_answered && is_ordered);
     let has_known_order = pairs.len() == comparison.run.faults.len()
         && pairs.len() <= SWAPPED_MAX
-        && pairs
-            .iter()
-            .all(|pair| may_swap(pair) && (!pair.was_answered || keeps_up(comparison, pair.held)));
+        && pairs.iter().all(|pair| {
+            may_swap(pair)
+                && !pair.is_put_off
+                && (has_waited(comparison, pair) || keeps_up(comparison))
+        });
     let mut results = Vec::new();
     for order in serial_orders(comparison.application.messages.len(), pairs, may_swap) {
         let order = if order.is_sorted() { &[][..] } else { &order };
-        match (Comparison { order, has_known_order, ..*comparison }).explain(group) {
-            Ok(explained) if comparison.is_right(group, &explained) => return Ok(explained),
+        let serial = Comparison { order, has_known_order, ..*comparison };
+        match serial.explain(group).and_then(|explained| with_answers(&serial, group, explained)) {
+            Ok(explained)
+                if comparison.is_right(group, &explained) && explained.doubt.is_none() =>
+            {
+                return Ok(explained);
+            }
             result => results.push(result),
         }
     }
@@ -67,6 +78,37 @@ pub fn explain(comparison: &Comparison, group: &[usize]) -> Result<Explained, St
     Ok(nearest)
 }
 
+/// Adds a violation to right rows if both inputs of a pair were accepted, and this order rejects one.
+/// Two guests who are both told that a seat is theirs leave the same row as one who is.
+fn with_answers(
+    serial: &Comparison,
+    group: &[usize],
+    mut explained: Explained,
+) -> Result<Explained, String> {
+    let owes_rows = |number: &usize| !serial.outputs()[*number].claims.guarantee().gap;
+    let Some(place) = group.iter().position(owes_rows) else { return Ok(explained) };
+    if !serial.has_known_order || !serial.is_right(group, &explained) {
+        return Ok(explained);
+    }
+    let observation = &serial.run.application;
+    let is_accepted = |message: &usize| {
+        observation.sent[*message].acknowledged_ns.is_some() && !observation.sent[*message].is_late
+    };
+    for pair in observation.overlaps.iter().filter(|pair| pair.held != pair.rival) {
+        let both = [pair.held, pair.rival];
+        let reference = serial.with_copies(&vec![1; observation.sent.len()])?;
+        let is_rejected = |message: &usize| reference.application.sent[*message].is_rejected;
+        if both.iter().all(is_accepted) && both.iter().any(is_rejected) {
+            let [held, rival] = both.map(|message| &serial.application.messages[message].id);
+            explained.outputs[place].differences.misplaced = Some(Misplaced {
+                text: format!("{held} and {rival} were both accepted, and only one took effect"),
+                remedy: String::new(),
+            });
+        }
+    }
+    Ok(explained)
+}
+
 /// The orders of all messages in which each rival comes right after its held message, or right before.
 fn serial_orders(
     messages: usize,
@@ -74,7 +116,8 @@ fn serial_orders(
     may_swap: impl Fn(&Overlapped) -> bool,
 ) -> Vec<Vec<usize>> {
     let mut orders = vec![Vec::from_iter(0..messages)];
-    for (number, pair) in pairs.iter().filter(|pair| pair.held != pair.rival).enumerate() {
+    let moving = pairs.iter().filter(|pair| pair.held != pair.rival && !pair.is_put_off);
+    for (number, pair) in moving.enumerate() {
         let offsets: &[usize] = if may_swap(pair) && number < SWAPPED_MAX { &[1, 0] } else { &[1] };
         let moved = |order: &Vec<usize>, offset: usize| {
             let mut order = order.clone();
@@ -89,29 +132,58 @@ fn serial_orders(
     orders
 }
 
+/// The attempts of a run to send a message.
+fn attempts<'r>(
+    comparison: &Comparison<'r>,
+    run: &'r Recorded,
+    message: usize,
+) -> impl Iterator<Item = &'r Operation> {
+    let id = comparison.application.messages.get(message).map(|message| message.id.as_str());
+    run.history.iter().filter(move |attempt| id.is_some() && attempt.call.value.as_text() == id)
+}
+
+/// When the plain run sent a message; `None` if there is no such message.
+fn sent_ns(comparison: &Comparison, message: usize) -> Option<Nanos> {
+    attempts(comparison, &comparison.expectation.plain, message).next().map(|it| it.invoked_ns)
+}
+
 /// The rows of an output that the plain run showed after one message, and before the next.
 fn rows_after<'c>(comparison: &'c Comparison, output: usize, message: usize) -> Vec<&'c Row> {
-    let plain = &comparison.expectation.plain;
-    let sent_ns = |message: usize| {
-        let id = Some(comparison.application.messages.get(message)?.id.as_str());
-        let attempt = plain.history.iter().find(|attempt| attempt.call.value.as_text() == id);
-        attempt.map(|attempt| attempt.invoked_ns)
-    };
-    let period = sent_ns(message).unwrap_or(0) + 1..sent_ns(message + 1).unwrap_or(Nanos::MAX);
-    let changes = plain.application.outputs[output].changes.iter();
+    let start_ns = sent_ns(comparison, message).unwrap_or(0) + 1;
+    let period = start_ns..sent_ns(comparison, message + 1).unwrap_or(Nanos::MAX);
+    let changes = comparison.expectation.plain.application.outputs[output].changes.iter();
     changes
         .filter(|change| period.contains(&change.at_ns))
         .flat_map(|change| &change.rows)
         .collect()
 }
 
-/// Whether each message up to this one shows in all outputs before the next is sent.
-fn keeps_up(comparison: &Comparison, last: usize) -> bool {
+/// Whether it was the request of the held message that the fault held up, and no work beside it.
+fn has_waited(comparison: &Comparison, pair: &Overlapped) -> bool {
+    let run = comparison.run;
+    let fault = &run.faults[pair.fault];
+    let middle_ns = fault.at.unwrap_or(0).midpoint(fault.until);
+    let is_at_arrival = run.points.triggers.get(&pair.fault).is_some_and(|point| {
+        matches!(point.action, Action::Receive(_))
+            && point.peer.as_ref().is_some_and(|peer| !run.nodes.contains(&peer.host))
+    });
+    let first = attempts(comparison, run, pair.held).next();
+    !pair.was_answered && (is_at_arrival || first.is_some_and(|it| it.completed_ns > middle_ns))
+}
+
+/// Whether the plain run has finished each message before it sent the next. Each shows in all outputs
+/// by then, and nothing follows later than that after the last one before the probe.
+fn keeps_up(comparison: &Comparison) -> bool {
+    let load = 0..comparison.application.messages.len() - 1;
+    let times: Vec<Nanos> =
+        load.clone().filter_map(|message| sent_ns(comparison, message)).collect();
+    let gap_ns = times.windows(2).map(|pair| pair[1] - pair[0]).min().unwrap_or(0);
     let mut outputs = comparison.outputs().iter().enumerate();
-    outputs.all(|(number, output)| {
-        output.must_be_empty()
-            || (0..=last).all(|message| !rows_after(comparison, number, message).is_empty())
-    })
+    comparison.expectation.last_row_ns() < times.last().unwrap_or(&0) + gap_ns
+        && outputs.all(|(number, output)| {
+            output.must_be_empty()
+                || load.clone().all(|message| !rows_after(comparison, number, message).is_empty())
+        })
 }
 
 /// Says so if two different inputs overlapped, and the outputs show no data that both have touched.

@@ -41,6 +41,8 @@ pub struct Sender {
     draw: Draw,
     /// Whether it uses the spare program of its client, beside the sender of the load.
     is_spare: bool,
+    /// How much later than planned the messages come, because of overlaps.
+    delay: Duration,
 }
 
 /// What becomes of a message that is due.
@@ -62,6 +64,7 @@ impl Sender {
             chosen: vec![0; plan.faults.len()],
             draw: Seed(plan.seed).stream("redeliveries"),
             is_spare: false,
+            delay: Duration::ZERO,
         }
     }
 
@@ -73,21 +76,20 @@ impl Sender {
     pub fn send_load(&mut self) -> Result<()> {
         let run = self.progress.run;
         let patience = Duration::from_nanos(self.progress.plan.quiet_ns);
-        let mut delay = Duration::ZERO;
         let mut previous_ns = 0;
         for send in &self.progress.plan.sends {
             let gap = Duration::from_nanos(send.due_ns.saturating_sub(previous_ns));
             previous_ns = send.due_ns;
             let planned = run.instant(send.due_ns);
             let is_unsent = loop {
-                self.redeliver_until(Some(planned + delay))?;
-                sleep_until(planned + delay);
+                self.redeliver_until(Some(planned + self.delay))?;
+                sleep_until(planned + self.delay);
                 match self.take_turn(send.message) {
                     Turn::Now => break true,
                     Turn::Gone => break false,
                     // A burst of overdue messages would overlap too. Both messages get their usual
                     // time for what they still do in the background.
-                    Turn::AfterOverlap(end) => delay = delay.max(end + 2 * gap - planned),
+                    Turn::AfterOverlap(end) => self.delay = self.delay.max(end + 2 * gap - planned),
                 }
             };
             if is_unsent {
@@ -120,11 +122,19 @@ impl Sender {
     pub fn send_probe(&mut self) -> Result<()> {
         let run = self.progress.run;
         let Some(probe) = &self.progress.plan.probe else { return Ok(()) };
+        // After an overlap, the work on the other messages needs as long as it does in the load.
+        let length_ns = run.plan.workload.length_ns;
+        let last_ns = self.progress.plan.sends.last().map_or(0, |last| last.due_ns);
+        if !self.delay.is_zero() {
+            sleep_until(run.instant(length_ns) + self.delay);
+        }
         loop {
             match self.take_turn(probe.message) {
                 Turn::Now => break,
                 Turn::Gone => return Ok(()),
-                Turn::AfterOverlap(_) => {}
+                Turn::AfterOverlap(end) => {
+                    sleep_until(end + Duration::from_nanos(length_ns.saturating_sub(last_ns)));
+                }
             }
         }
         run.recorded.lock().application.probe_ns = Some(run.now_ns());
@@ -142,6 +152,13 @@ impl Sender {
         &application.inputs[application.messages[message].input]
     }
 
+    /// Whether a message is sent again although it may have taken effect. The probe is in any case,
+    /// since one error cannot tell a stale connection from an outage.
+    pub fn may_resend(&self, message: usize) -> bool {
+        self.input_of(message).resends
+            || self.progress.plan.probe.is_some_and(|probe| probe.message == message)
+    }
+
     fn send(&mut self, send: &PlannedSend, patience: Duration) -> Result<()> {
         if send.copies == 0 {
             return Ok(());
@@ -151,7 +168,7 @@ impl Sender {
         if sent.acknowledged_ns.is_some() {
             self.plan_redeliveries(send.message);
         }
-        self.progress.run.recorded.lock().application.sent[send.message] = sent;
+        self.progress.run.recorded.lock().application.sent[send.message].add(sent);
         self.progress.turns.lock().is_in_flight = false;
         // A further copy stands for an attempt whose outcome was unknown, so any answer will do.
         for _ in 1..send.copies {
@@ -163,24 +180,30 @@ impl Sender {
 
     /// Tries a message until it is acknowledged or rejected, or has failed for as long as `patience`
     /// without a fault. If its input does not resend, only an attempt that had no effect is repeated.
-    /// The probe is resent in any case, since one error cannot tell a stale connection from an outage.
     pub fn deliver(&self, message: usize, patience: Duration) -> Result<Sent> {
         let progress = self.progress;
         let begun = Instant::now();
-        let is_probe = progress.plan.probe.is_some_and(|probe| probe.message == message);
         let mut sent = Sent::default();
         loop {
             let (why, may_repeat) = match self.attempt(message, false)? {
                 Delivery::Acknowledged => {
                     return Ok(Sent { acknowledged_ns: Some(progress.run.now_ns()), ..sent });
                 }
-                Delivery::Rejected(why) | Delivery::Conflict(why) => {
+                Delivery::Rejected(why) => {
                     return Ok(Sent { is_rejected: true, error: Some(why), ..sent });
+                }
+                Delivery::Conflict(why) => {
+                    return Ok(Sent {
+                        is_rejected: true,
+                        is_conflict: true,
+                        error: Some(why),
+                        ..sent
+                    });
                 }
                 Delivery::NotDelivered(why) => (why, true),
                 Delivery::Unknown(why) => {
                     sent.unknown += 1;
-                    (why, self.input_of(message).resends || is_probe)
+                    (why, self.may_resend(message))
                 }
             };
             if progress.plan.is_reference

@@ -68,7 +68,8 @@ fn claim(progress: &Progress, fault: usize) -> Option<Overlapped> {
     };
     turns.is_overlapping = true;
     turns.begun.insert(rival);
-    let pair = Overlapped { fault, held, rival, was_answered: !turns.is_in_flight };
+    let pair =
+        Overlapped { fault, held, rival, was_answered: !turns.is_in_flight, is_put_off: false };
     let mut recorded = run.recorded.lock();
     recorded.application.overlaps.push(pair);
     if plan.probe.is_some_and(|probe| probe.message == rival) {
@@ -93,21 +94,32 @@ fn send_both(progress: &'static Progress, pair: Overlapped, hold_end: Instant) -
     while progress.turns.lock().is_in_flight {
         sleep(POLL);
     }
-    add(&mut run.recorded.lock().application.sent[pair.rival], first_attempt);
+    run.recorded.lock().application.sent[pair.rival].add(first_attempt);
 
-    let mut messages = vec![pair.held, pair.rival];
-    messages.dedup();
-    for message in messages {
-        let sent = run.recorded.lock().application.sent[message].clone();
-        let is_settled =
-            sent.acknowledged_ns.is_some() || sent.is_rejected && plan.rejected.contains(&message);
-        let may_repeat =
-            sender.input_of(message).resends || message == pair.rival && !was_delivered;
-        if !is_settled && may_repeat {
-            let later = sender.deliver(message, Duration::from_nanos(plan.quiet_ns))?;
-            add(&mut run.recorded.lock().application.sent[message], later);
-        }
+    let has_lost = |message: usize| {
+        let sent = &run.recorded.lock().application.sent[message];
+        let is_usual = sent.is_rejected && !sent.is_conflict && plan.rejected.contains(&message);
+        sent.acknowledged_ns.is_none() && !is_usual
+    };
+    let resend = |message: usize| -> Result<()> {
+        let further = sender.deliver(message, Duration::from_nanos(plan.quiet_ns))?;
+        run.recorded.lock().application.sent[message].add(further);
+        Ok(())
+    };
+    if has_lost(pair.held) && sender.may_resend(pair.held) {
+        resend(pair.held)?;
     }
+    let may_repeat = sender.may_resend(pair.rival) || !was_delivered;
+    if pair.rival == pair.held || !has_lost(pair.rival) || !may_repeat {
+        return Ok(());
+    }
+    if pair.rival == pair.held + 1 {
+        return resend(pair.rival);
+    }
+    // It may depend on a message that it has overtaken.
+    progress.turns.lock().begun.remove(&pair.rival);
+    let overlaps = &mut run.recorded.lock().application.overlaps;
+    overlaps.last_mut().expect("it was claimed").is_put_off = true;
     Ok(())
 }
 
@@ -117,24 +129,10 @@ fn outcome(delivery: Delivery, now_ns: u64) -> Sent {
     match delivery {
         Delivery::Acknowledged => Sent { acknowledged_ns: Some(now_ns), ..nothing },
         Delivery::NotDelivered(why) => Sent { error: Some(why), ..nothing },
-        Delivery::Rejected(why) | Delivery::Conflict(why) => {
-            Sent { is_rejected: true, error: Some(why), ..nothing }
+        Delivery::Rejected(why) => Sent { is_rejected: true, error: Some(why), ..nothing },
+        Delivery::Conflict(why) => {
+            Sent { is_rejected: true, is_conflict: true, error: Some(why), ..nothing }
         }
         Delivery::Unknown(why) => Sent { unknown: 1, error: Some(why), ..nothing },
     }
-}
-
-/// Adds further attempts of a message. It is acknowledged if any of them is.
-fn add(sent: &mut Sent, further: Sent) {
-    let (decisive, other) = match sent.acknowledged_ns {
-        Some(_) => (sent.clone(), further),
-        None => (further, sent.clone()),
-    };
-    *sent = Sent {
-        unknown: decisive.unknown + other.unknown + u32::from(other.acknowledged_ns.is_some()),
-        earlier_rejections: decisive.earlier_rejections
-            + other.earlier_rejections
-            + u32::from(other.is_rejected),
-        ..decisive
-    };
 }

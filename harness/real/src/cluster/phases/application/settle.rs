@@ -19,7 +19,7 @@ use crate::cluster::node::{FAILURES_MAX, Node};
 use crate::cluster::phases::operator;
 use crate::cluster::threads::sleep_until;
 use crate::error::{Error, Result};
-use aftermath_core::application::{ApplicationPlan, Observation, Output, OutputLog};
+use aftermath_core::application::{Output, OutputLog};
 use aftermath_core::hosts::{Exit, HostEnd};
 use aftermath_core::servers::Holdings;
 use aftermath_core::workload::LongOutage;
@@ -96,9 +96,8 @@ fn needs_confirmation(progress: &Progress) -> bool {
     if run.nodes.iter().any(is_failing) {
         return true;
     }
-    let observation = &run.recorded.lock().application;
-    observation.holdings.beyond(&plan.normal_holdings).is_empty()
-        && distance_from_goals(plan, observation) > 0
+    let work = run.recorded.lock().application.holdings.beyond(&plan.normal_holdings);
+    work.is_empty() && !has_met_goals(progress)
 }
 
 /// Whether a node has failed since the faults healed, and has not shown since that it can run.
@@ -108,27 +107,24 @@ fn is_failing(node: &Node) -> bool {
 }
 
 /// Waits as long as a run does by default, and returns for how long all was quiet in the end. Unless a
-/// missing row comes, the earlier rows stay the result: the wait may have let others expire.
+/// row comes, the earlier rows stay the result: the wait may have let some of them expire.
 fn confirm(progress: &Progress) -> Result<Duration> {
-    let Progress { run, plan, .. } = progress;
+    let run = progress.run;
     let earlier = run.recorded.lock().application.clone();
     let begun = progress.last_activity();
     let is_settled = await_rows(progress, Duration::from_nanos(LongOutage::AMPLE_NS))?;
-    let later = run.recorded.lock().application.clone();
-    if distance_from_goals(plan, &later) < distance_from_goals(plan, &earlier) {
-        run.note("rows came later than `drain_within`, and the run waited for them".to_string());
-        if !is_settled {
-            run.doubt("the outputs kept changing after those late rows".to_string());
-        }
-        return Ok(progress.quiet_for());
+    let changes = |logs: &[OutputLog]| logs.iter().map(|log| log.changes.len()).sum::<usize>();
+    let has_new_rows =
+        changes(&run.recorded.lock().application.outputs) > changes(&earlier.outputs);
+    if !has_new_rows && !has_met_goals(progress) {
+        run.recorded.lock().application = earlier;
+        return Ok(begun.elapsed());
     }
-    run.recorded.lock().application = earlier;
-    Ok(begun.elapsed())
-}
-
-fn distance_from_goals(plan: &ApplicationPlan, observation: &Observation) -> u64 {
-    let outputs = observation.outputs.iter().zip(&plan.goals);
-    outputs.filter_map(|(log, goal)| Some(goal.as_ref()?.distance(&log.rows))).sum()
+    run.note("rows came later than `drain_within`, and the run waited for them".to_string());
+    if !is_settled {
+        run.doubt("the outputs kept changing after those late rows".to_string());
+    }
+    Ok(progress.quiet_for())
 }
 
 /// Returns whether all became quiet before the limit.
