@@ -100,7 +100,10 @@ fn draw_entry(scene: &mut Scene, entry: &Entry, lanes: &Lanes, top: i32) {
     let middle = top + ROW / 2 + 1;
     let band = Rect(TIMES + 8, top + 4, WIDTH - EDGE, top + ROW - 1);
     match entry.kind {
-        EntryKind::Send(peer) | EntryKind::Receive(peer) | EntryKind::LostReply(peer) => {
+        EntryKind::Send(peer)
+        | EntryKind::Receive(peer)
+        | EntryKind::LostReply(peer)
+        | EntryKind::LostRequest(peer) => {
             draw_message(scene, entry, lanes, peer, top);
         }
         EntryKind::File => {
@@ -121,16 +124,18 @@ fn draw_entry(scene: &mut Scene, entry: &Entry, lanes: &Lanes, top: i32) {
     scene.text((TIMES, middle + 4), &entry.when, SMALL, SOFT, Anchor::End);
 }
 
-/// An arrow with its name above it. A lost reply ends in a cross before it reaches the node.
+/// An arrow with its name above it. A lost message ends in a cross before it reaches its host.
 fn draw_message(scene: &mut Scene, entry: &Entry, lanes: &Lanes, peer: &str, top: i32) {
     let node_x = lanes.x(entry.node);
     let peer_x = lanes.x(peer);
     let y = top + ROW - 4;
     let colour = match entry.kind {
         EntryKind::LostReply(_) => {
-            let end = node_x + (peer_x - node_x).signum() * 7;
-            scene.dashed((peer_x, y), (end, y), 4, RED);
-            scene.cross((end, y), 4, RED, 2);
+            lost_arrow(scene, peer_x, node_x, y);
+            RED
+        }
+        EntryKind::LostRequest(_) => {
+            lost_arrow(scene, node_x, peer_x, y);
             RED
         }
         EntryKind::Receive(_) => {
@@ -153,6 +158,12 @@ fn arrow(scene: &mut Scene, from_x: i32, to_x: i32, y: i32, colour: Colour) {
     let base = to_x - (to_x - from_x).signum() * 8;
     scene.line(&[(from_x, y), (base, y)], colour, 1);
     scene.area(&[(to_x, y), (base, y - 3), (base, y + 3)], colour);
+}
+
+fn lost_arrow(scene: &mut Scene, from_x: i32, to_x: i32, y: i32) {
+    let end = to_x - (to_x - from_x).signum() * 7;
+    scene.dashed((from_x, y), (end, y), 4, RED);
+    scene.cross((end, y), 4, RED, 2);
 }
 
 /// A name on blank paper, because it may cross the lines of other hosts.

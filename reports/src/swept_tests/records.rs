@@ -102,14 +102,32 @@ pub fn add_pair(records: &mut Vec<Record>, after: usize, request: usize) {
     records.push(record);
 }
 
+/// Adds a run with a fault at a request to a sweep and to its plan, and returns that run.
+pub fn add_run<'a>(records: &'a mut Vec<Record>, fault: &str, request: usize) -> &'a mut Record {
+    plan_place(records, fault, request);
+    let mut record = of_sweep(&records[0].run.case, records.len() as u32);
+    add_fault(&mut record, fault, request);
+    records.push(record);
+    records.last_mut().unwrap()
+}
+
+fn plan_place(records: &mut [Record], fault: &str, request: usize) {
+    let faults = &mut history(&mut records[0]).steps.sweep.as_mut().unwrap().steps[request].faults;
+    match faults.iter_mut().find(|planned| planned.fault == fault) {
+        Some(planned) => planned.runs += 1,
+        None => faults.push(PlannedFault { fault: fault.into(), runs: 1 }),
+    }
+}
+
 /// Lets the worker make its requests up to this one, injects a fault, and lets it start again.
 fn add_fault(record: &mut Record, fault: &str, request: usize) {
     let start_ns = (1 + record.faults.len() as u64) * 1_000 * MS;
-    let is_crash = fault == CRASH;
-    let before = calls(start_ns, 2 * (REQUESTS.len() + request) + if is_crash { 1 } else { 2 });
+    let is_at_reply = fault == LOST_REPLY;
+    let is_call_failed = [LOST_REPLY, "lost-request", "error-reply"].contains(&fault);
+    let before = calls(start_ns, 2 * (REQUESTS.len() + request) + if is_at_reply { 2 } else { 1 });
     let at_ns = before[before.len() - 1].at_ns;
-    let healed_ns = if is_crash { at_ns + DOWN_NS } else { at_ns };
-    let met = if is_crash { "worker1 was killed" } else { "worker1 lost a reply" };
+    let healed_ns = if is_call_failed { at_ns } else { at_ns + DOWN_NS };
+    let met = if is_call_failed { "worker1 lost a reply" } else { "worker1 was killed" };
     record.faults.push(Fault {
         kind: fault.into(),
         node: "worker1".into(),
@@ -122,7 +140,7 @@ fn add_fault(record: &mut Record, fault: &str, request: usize) {
         point: None,
     });
     let history = history(record);
-    if !is_crash {
+    if is_call_failed {
         let what = "exited with status 1 and was restarted".into();
         history.events.push(Event { at_ns: at_ns + 10 * MS, node: "worker1".into(), what });
     }

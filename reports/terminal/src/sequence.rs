@@ -4,7 +4,9 @@
 use aftermath_record::format::history::History;
 use aftermath_record::format::program_steps::{PointAction, ShownPoint, StepFault};
 use aftermath_record::format::record::{Fault, Record};
-use aftermath_record::words::step_run::{LOST_REPLY, verb};
+use aftermath_record::words::step_run::{
+    ERROR_REPLY, LOST_REPLY, LOST_REQUEST, OVERLAP, manner, verb,
+};
 use aftermath_record::words::time;
 use unicode_width::UnicodeWidthStr;
 
@@ -33,6 +35,8 @@ pub enum EntryKind<'a> {
     Receive(&'a str),
     /// This host sent a reply, which a fault kept from the node.
     LostReply(&'a str),
+    /// The node sent a request, which a fault kept from this host.
+    LostRequest(&'a str),
     /// The node changed or synced a file.
     File,
     /// A fault started at the point before this entry.
@@ -45,9 +49,10 @@ impl<'a> EntryKind<'a> {
     /// The other host of a message.
     pub fn peer(self) -> Option<&'a str> {
         match self {
-            EntryKind::Send(peer) | EntryKind::Receive(peer) | EntryKind::LostReply(peer) => {
-                Some(peer)
-            }
+            EntryKind::Send(peer)
+            | EntryKind::Receive(peer)
+            | EntryKind::LostReply(peer)
+            | EntryKind::LostRequest(peer) => Some(peer),
             EntryKind::File | EntryKind::Fault | EntryKind::Event => None,
         }
     }
@@ -72,11 +77,15 @@ pub fn entries(record: &Record) -> Vec<Entry<'_>> {
     for fault in &steps.faults {
         let text = match &fault.target {
             Some(target) => format!("triggered {} of {target}", fault.fault),
-            None => verb(&fault.fault),
+            None => verb(&fault.fault) + &manner(fault),
         };
         entries.push(Entry::new(fault.at_ns, &fault.node, EntryKind::Fault, text));
         if fault.target.is_none() {
-            entries.extend(injected_for(fault, record).and_then(healing));
+            let injected = injected_for(fault, record);
+            entries.extend(injected.and_then(healing));
+            if let Some(overlap) = injected.filter(|_| fault.fault == OVERLAP) {
+                delay_held_message(&mut entries, fault, overlap.healed_ns);
+            }
         }
     }
     entries.extend(events(history, first_point.at_ns));
@@ -89,17 +98,32 @@ pub fn entries(record: &Record) -> Vec<Entry<'_>> {
 }
 
 fn of_point<'a>(point: &'a ShownPoint, faults: &[StepFault]) -> Entry<'a> {
-    let is_lost = faults.iter().any(|fault| {
-        fault.fault == LOST_REPLY && fault.node == point.node && fault.at_ns == point.at_ns
-    });
+    let is_hit_by = |name: &str| {
+        let mut own = faults.iter().filter(|fault| fault.node == point.node);
+        own.any(|fault| fault.fault == name && fault.at_ns == point.at_ns)
+    };
     let peer = point.peer.as_deref().unwrap_or("another host");
     let kind = match point.action {
+        PointAction::Send if is_hit_by(LOST_REQUEST) => EntryKind::LostRequest(peer),
         PointAction::Send => EntryKind::Send(peer),
-        PointAction::Receive if is_lost => EntryKind::LostReply(peer),
+        PointAction::Receive if is_hit_by(LOST_REPLY) => EntryKind::LostReply(peer),
         PointAction::Receive => EntryKind::Receive(peer),
         PointAction::File => EntryKind::File,
     };
     Entry::new(point.at_ns, &point.node, kind, point.text.clone())
+}
+
+/// Moves the message that an overlap has held to the time at which its server got it. At the time
+/// of its send, it would seem to have come before the request that overtook it.
+fn delay_held_message(entries: &mut Vec<Entry>, fault: &StepFault, released_ns: u64) {
+    let held = entries.iter().position(|entry| {
+        let is_send = matches!(entry.kind, EntryKind::Send(_));
+        is_send && entry.node == fault.node && entry.at_ns == fault.at_ns
+    });
+    if let Some(held) = held {
+        let message = entries.remove(held);
+        entries.push(Entry { at_ns: released_ns.max(fault.at_ns), ..message });
+    }
 }
 
 /// The record's entry for a fault at a step, which also says when the fault ended.
@@ -112,8 +136,11 @@ fn injected_for<'a>(fault: &StepFault, record: &'a Record) -> Option<&'a Fault> 
 /// The end of a fault that lasts.
 fn healing(fault: &Fault) -> Option<Entry<'_>> {
     let text = match &*fault.kind {
-        LOST_REPLY => return None,
-        "process-crash" | "power-loss" | "machine-loss" => "was restarted".to_owned(),
+        LOST_REPLY | LOST_REQUEST | ERROR_REPLY => return None,
+        "process-crash" | "process-stop" | "power-loss" | "machine-loss" => {
+            "was restarted".to_owned()
+        }
+        OVERLAP => "went on".to_owned(),
         "pause" => "resumed".to_owned(),
         other => format!("no longer had {other}"),
     };
@@ -179,7 +206,9 @@ fn line(entry: &Entry) -> String {
     match entry.kind {
         EntryKind::Send(peer) => format!("{node} → {peer}: {text}"),
         EntryKind::Receive(peer) => format!("{node} ← {peer}: {text}"),
-        EntryKind::LostReply(peer) => format!("{node} ✕ {peer}: {text}"),
+        EntryKind::LostReply(peer) | EntryKind::LostRequest(peer) => {
+            format!("{node} ✕ {peer}: {text}")
+        }
         EntryKind::File => format!("{node}: {text}"),
         EntryKind::Fault => format!("✕ {node} {text}"),
         EntryKind::Event => format!("{node} {text}"),

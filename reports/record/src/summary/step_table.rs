@@ -5,12 +5,21 @@
 //! if every planned run is there and has held.
 
 use crate::format::record::{Record, Status};
-use crate::words::step_run::{Effect, Ending, LOST_REPLY};
+use crate::words::step_run::{ERROR_REPLY, Effect, Ending, LOST_REPLY, LOST_REQUEST, OVERLAP};
 use aftermath_units::sorting::sort_by_key;
 
 /// The usual faults of a sweep, in the order of their columns. Any other follows them.
-const COLUMN_ORDER: [&str; 5] =
-    ["process-crash", LOST_REPLY, "power-loss", "pause", "machine-loss"];
+const COLUMN_ORDER: [&str; 9] = [
+    "process-crash",
+    LOST_REPLY,
+    "power-loss",
+    LOST_REQUEST,
+    ERROR_REPLY,
+    OVERLAP,
+    "process-stop",
+    "pause",
+    "machine-loss",
+];
 
 /// The plan of a sweep with its results. [`Row::step_table`](super::Row::step_table) makes one.
 pub struct StepTable<'a> {

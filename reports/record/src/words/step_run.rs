@@ -12,8 +12,19 @@ use crate::format::record::{Record, Status};
 /// A finding with more faults at steps names only the last.
 const NAMED_FAULTS_MAX: usize = 3;
 
-/// The name of the fault that keeps a reply from its node. Every other fault comes after a point.
+/// The name of the fault that keeps a reply from its node.
 pub const LOST_REPLY: &str = "lost-reply";
+/// The name of the fault that keeps a request from its server.
+pub const LOST_REQUEST: &str = "lost-request";
+/// The name of the fault with which a stand-in answers a request with an error.
+pub const ERROR_REPLY: &str = "error-reply";
+/// The name of the fault that holds one request up while another goes through.
+pub const OVERLAP: &str = "overlap";
+
+/// Whether a fault hits one message. Every other fault hits a node between two of its points.
+pub fn hits_message(fault: &str) -> bool {
+    [LOST_REPLY, LOST_REQUEST, ERROR_REPLY, OVERLAP].contains(&fault)
+}
 
 /// How a run with a fault at a step ended. The worst ending comes first.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -197,10 +208,24 @@ fn place(fault: &StepFault) -> String {
     if let Some(target) = &fault.target {
         return format!("{} of {target} {} on {}", fault.fault, between(fault), fault.node);
     }
-    if fault.fault == LOST_REPLY {
-        return format!("lost the reply to {}", fault.after);
+    let point = &fault.after;
+    let place = match &*fault.fault {
+        LOST_REPLY => format!("lost the reply to {point}"),
+        LOST_REQUEST => format!("lost the request {point}"),
+        ERROR_REPLY => format!("got an error reply to {point}"),
+        OVERLAP => format!("held up at {point}"),
+        other => format!("{} {}", verb(other), between(fault)),
+    };
+    place + &manner(fault)
+}
+
+/// How a fault was set, as the end of a clause: ", before its effect".
+pub fn manner(fault: &StepFault) -> String {
+    match &fault.manner {
+        None => String::new(),
+        Some(manner) if fault.fault == OVERLAP => format!(" {manner}"),
+        Some(manner) => format!(", {manner}"),
     }
-    format!("{} {}", verb(&fault.fault), between(fault))
 }
 
 /// The place of a fault that follows another: "again after C", "then lost power after C".
@@ -209,7 +234,7 @@ fn later_place(fault: &StepFault, previous: &StepFault) -> String {
         format!("then {}", place(fault))
     } else if fault.node != previous.node {
         format!("then {} {}", fault.node, place(fault))
-    } else if fault.fault == previous.fault && fault.fault != LOST_REPLY {
+    } else if fault.fault == previous.fault && !hits_message(&fault.fault) {
         format!("again {}", between(fault))
     } else {
         format!("then {}", place(fault))
@@ -229,10 +254,14 @@ pub fn verb(fault: &str) -> String {
         "process-crash" => "crashed".to_owned(),
         "power-loss" => "lost power".to_owned(),
         "machine-loss" => "lost its machine".to_owned(),
+        "process-stop" => "got SIGTERM".to_owned(),
         "pause" => "paused".to_owned(),
         "thread-stall" => "stalled a thread".to_owned(),
         "message-delay" => "delayed a message".to_owned(),
         LOST_REPLY => "lost the reply".to_owned(),
+        LOST_REQUEST => "lost the request".to_owned(),
+        ERROR_REPLY => "got an error reply".to_owned(),
+        OVERLAP => "was held up".to_owned(),
         other => format!("triggered {other}"),
     }
 }

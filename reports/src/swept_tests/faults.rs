@@ -1,0 +1,50 @@
+//! The words for each fault of a sweep, in a finding and in its diagram.
+
+use super::records::{add_run, held_sweep, history, violate};
+use super::{assert_says, report};
+use crate::figures;
+use aftermath_record::history::kind;
+use aftermath_record::record::Record;
+use aftermath_record::words::step_run::finding;
+use aftermath_terminal::sequence;
+
+/// A run that loses a value after this fault at INSERT payments.
+fn run(fault: &str, manner: Option<&str>) -> Record {
+    let mut record = add_run(&mut held_sweep("c"), fault, 2).clone();
+    history(&mut record).steps.faults[0].manner = manner.map(str::to_owned);
+    violate(&mut record, kind::LOST, 1, &["7"]);
+    record
+}
+
+#[test]
+fn each_fault_has_its_sentence_and_its_lines_in_the_diagram() {
+    let cases = [
+        (
+            run("lost-request", None),
+            "lost the request INSERT payments",
+            "0 ms worker1 ✕ db1: INSERT payments 0 ms ✕ worker1 lost the request +10 ms worker1 exited",
+        ),
+        (
+            run("error-reply", Some("before its effect")),
+            "got an error reply to INSERT payments, before its effect",
+            "0 ms ✕ worker1 got an error reply, before its effect +10 ms worker1 exited",
+        ),
+        (
+            run("overlap", Some("while its copy went through")),
+            "held up at INSERT payments while its copy went through",
+            "reply to XACK orders 0 ms ✕ worker1 was held up while its copy went through +500 ms \
+             worker1 went on +500 ms worker1 → db1: INSERT payments",
+        ),
+        (
+            run("process-stop", None),
+            "got SIGTERM after INSERT payments, before XREADGROUP orders",
+            "0 ms ✕ worker1 got SIGTERM +500 ms worker1 was restarted",
+        ),
+    ];
+    for (record, place, lines) in cases {
+        assert_eq!(finding(&record).unwrap(), format!("{place}: value 7 lost"));
+        assert_says(&sequence::as_text(&record).join("\n"), lines);
+        let figures = figures::figures(&report(&[record]));
+        assert_eq!(figures[0].flaws(), [""; 0]);
+    }
+}
