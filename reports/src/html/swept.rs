@@ -72,7 +72,7 @@ fn line(row: &StepRow, faults: &[&str], findings: &[&StepOutcome]) -> Value {
 
 /// The lines of a cell, and the number of its worst finding, to which it links.
 fn cell(cell: Option<&StepCell>, findings: &[&StepOutcome]) -> Value {
-    let worst = cell.and_then(|cell| cell.outcomes.first());
+    let worst = cell.and_then(|cell| cell.results().first().map(|(outcome, _)| *outcome));
     let finding = worst.and_then(|worst| {
         findings.iter().position(|finding| finding.record.run == worst.record.run)
     });

@@ -55,12 +55,17 @@ fn of_cell(row: &Row, step: &StepRow, prefix: &str, cell: &StepCell) -> TestCase
     let name = format!("{}: {} / {prefix}{}", step.role, step.name, cell.fault);
     let mut test = test(row, &name, status(cell));
     test.add_property(Property::new("runs", cell.runs().to_string()));
+    if cell.places_stood_for() > 0 {
+        let places = cell.places_stood_for().to_string();
+        test.add_property(Property::new("places that other runs stand for", places));
+    }
     test.add_property(Property::new("outcome", plain(&words::cell_text(Some(cell)))));
     test
 }
 
 fn status(cell: &StepCell) -> TestCaseStatus {
-    let findings = cell.outcomes.iter().filter(|outcome| outcome.ending.status() != Status::Held);
+    let outcomes = cell.results().into_iter().map(|(outcome, _)| outcome);
+    let findings = outcomes.filter(|outcome| outcome.ending.status() != Status::Held);
     let text: String = findings.clone().map(|outcome| run(&outcome.record)).collect();
     if let Some(worst) = findings.clone().next() {
         let (status, kind) = match worst.ending {

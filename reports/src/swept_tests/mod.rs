@@ -1,5 +1,6 @@
 //! The table of steps of a swept cluster, in every format.
 
+mod cells;
 mod faults;
 mod records;
 mod timed_crashes;

@@ -111,6 +111,13 @@ pub fn add_run<'a>(records: &'a mut Vec<Record>, fault: &str, request: usize) ->
     records.last_mut().unwrap()
 }
 
+/// Plans one more place with a fault at a request, for which `records[run]` stands.
+pub fn stand_for(records: &mut [Record], run: usize, fault: &str, request: usize) {
+    plan_place(records, fault, request);
+    let place = TriedStep { role: "worker".into(), step: step_name(request), fault: fault.into() };
+    history(&mut records[run]).steps.stands_for.push(place);
+}
+
 fn plan_place(records: &mut [Record], fault: &str, request: usize) {
     let faults = &mut history(&mut records[0]).steps.sweep.as_mut().unwrap().steps[request].faults;
     match faults.iter_mut().find(|planned| planned.fault == fault) {

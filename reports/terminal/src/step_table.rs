@@ -64,8 +64,51 @@ const SIGNS: [(char, &str); 6] = [
     ('-', "does not apply"),
 ];
 
-/// The lines of a cell; `None` is a fault that does not apply to the step. A cell says "held" only
-/// if all of its planned runs did.
+/// The places of a cell that ended alike.
+pub(crate) struct Part<'a> {
+    /// Its words are the effects alone: "1 lost".
+    pub mark: Mark,
+    pub places: u64,
+    /// The outcomes that have this ending and these kinds of effect.
+    pub outcomes: Vec<&'a StepOutcome>,
+}
+
+/// The parts of a cell that need a line. Beside a finding, the places that held go without saying,
+/// unless others were not run.
+pub(crate) fn parts<'a>(cell: &StepCell<'a>) -> Vec<Part<'a>> {
+    let mut parts: Vec<Part> = Vec::new();
+    for (outcome, places) in cell.results() {
+        let known = parts.iter().position(|part| part.outcomes[0].is_like(outcome));
+        let at = known.unwrap_or(parts.len());
+        if known.is_none() {
+            parts.push(Part { mark: mark_of(outcome), places: 0, outcomes: Vec::new() });
+        }
+        let part = &mut parts[at];
+        if part.outcomes.iter().all(|other| other.sizes() < outcome.sizes()) {
+            part.mark = mark_of(outcome);
+        }
+        part.places += places;
+        part.outcomes.push(outcome);
+    }
+    if cell.missing_runs() > 0 {
+        let mark = Mark::not_run("not\u{a0}run".to_owned());
+        parts.push(Part { mark, places: cell.missing_runs(), outcomes: Vec::new() });
+    } else if parts.len() > 1 {
+        parts.retain(|part| part.outcomes[0].ending != Ending::Held);
+    }
+    parts
+}
+
+fn mark_of(outcome: &StepOutcome) -> Mark {
+    let words = match outcome.ending {
+        Ending::Held => "held".to_owned(),
+        _ => list(outcome.effects.iter().map(|effect| effect.short.clone()).collect()),
+    };
+    Mark::of_ending(outcome.ending, words)
+}
+
+/// The lines of a cell; `None` is a fault that does not apply to the step. A cell says only "held"
+/// if all of its planned places did.
 pub fn marks(cell: Option<&StepCell>) -> Vec<Mark> {
     let Some(cell) = cell else {
         return vec![Mark { sign: '-', words: String::new(), class: "none" }];
@@ -74,16 +117,9 @@ pub fn marks(cell: Option<&StepCell>) -> Vec<Mark> {
         return vec![Mark::not_run("not\u{a0}tried".to_owned())];
     }
     let mut marks = Vec::new();
-    for outcome in &cell.outcomes {
-        if outcome.ending != Ending::Held {
-            let effects = list(outcome.effects.iter().map(|effect| effect.short.clone()).collect());
-            marks.push(Mark::of_ending(outcome.ending, effects + &share(outcome.runs, cell)));
-        } else if outcome.runs == cell.planned {
-            marks.push(Mark::of_ending(Ending::Held, "held".to_owned()));
-        }
-    }
-    if cell.missing_runs() > 0 {
-        marks.push(Mark::not_run(format!("not\u{a0}run{}", share(cell.missing_runs(), cell))));
+    for Part { mut mark, places, .. } in parts(cell) {
+        mark.words += &share(places, cell);
+        marks.push(mark);
     }
     marks
 }
@@ -229,6 +265,13 @@ pub fn notes(row: &Row, table: &StepTable) -> Vec<String> {
     }
     for (note, runs) in table.notes.iter().take(NOTES_MAX) {
         notes.push(format!("in {}: {note}", plural(*runs, "run")));
+    }
+    if table.places_stood_for() > 0 {
+        let places = plural(table.places_stood_for(), "more place");
+        notes.push(format!(
+            "the cells also count {places} at which a fault leaves the same state as in one of \
+             the runs"
+        ));
     }
     notes.extend(late_note(row));
     if table.unrepeated > 0 {

@@ -3,6 +3,9 @@
 //! The runs of a sweep are no sample, because each has a fault of its own. A mean or a share of
 //! broken runs would therefore mislead, and one run cannot make up for another: the case holds only
 //! if every planned run is there and has held.
+//!
+//! A *place* is one fault at one point. If several places leave the same state, one run stands for
+//! all of them. Cells count places, and totals count runs.
 
 use crate::format::record::{Record, Status};
 use crate::words::step_run::{ERROR_REPLY, Effect, Ending, LOST_REPLY, LOST_REQUEST, OVERLAP};
@@ -55,10 +58,12 @@ pub struct StepRow<'a> {
 /// The runs with one fault at one step.
 pub struct StepCell<'a> {
     pub fault: &'a str,
-    /// The number of runs in all shards; 0 if an option has left them out.
+    /// The number of places in all shards; 0 if an option has left them out.
     pub planned: u64,
-    /// The kinds of outcome, the worst first.
+    /// The kinds of outcome of its own runs, the worst first.
     pub outcomes: Vec<&'a StepOutcome>,
+    /// The outcomes that stand for places without a run, each with the number of those places.
+    pub stood_for: Vec<(&'a StepOutcome, u64)>,
 }
 
 /// The runs of a cell that ended alike, apart from their numbers.
@@ -89,7 +94,12 @@ impl<'a> StepTable<'a> {
         self.cells().map(StepCell::runs).sum()
     }
 
-    /// The number of planned runs that have no record.
+    /// The number of places that have no run, because another run stands for them.
+    pub fn places_stood_for(&self) -> u64 {
+        self.cells().map(StepCell::places_stood_for).sum()
+    }
+
+    /// The number of planned places for which no record stands.
     pub fn missing_runs(&self) -> u64 {
         self.cells().map(StepCell::missing_runs).fold(self.missing_pairs, u64::saturating_add)
     }
@@ -146,14 +156,47 @@ impl<'a> StepRow<'a> {
     }
 }
 
-impl StepCell<'_> {
-    /// The number of runs that have a record.
+impl<'a> StepCell<'a> {
+    /// The number of its own runs that have a record.
     pub fn runs(&self) -> u64 {
         self.outcomes.iter().map(|outcome| outcome.runs).sum()
     }
 
-    /// The number of planned runs that have no record.
+    /// The number of its places for which another run stands.
+    pub fn places_stood_for(&self) -> u64 {
+        self.stood_for.iter().map(|(_, places)| places).sum()
+    }
+
+    /// The number of planned places for which no record stands.
     pub fn missing_runs(&self) -> u64 {
-        self.planned - self.runs()
+        self.planned - self.runs() - self.places_stood_for()
+    }
+
+    /// Each outcome in the cell with its number of places, the worst first. Its own runs come
+    /// before those that stand for a place.
+    pub fn results(&self) -> Vec<(&'a StepOutcome, u64)> {
+        let mut results: Vec<_> = self.outcomes.iter().map(|own| (*own, own.runs)).collect();
+        for &(outcome, places) in &self.stood_for {
+            match results.iter_mut().find(|(known, _)| std::ptr::eq(*known, outcome)) {
+                Some((_, count)) => *count += places,
+                None => results.push((outcome, places)),
+            }
+        }
+        sort_by_key(&mut results, |(outcome, _)| outcome.ending);
+        results
+    }
+}
+
+impl StepOutcome {
+    /// Whether another outcome has the same ending and the same kinds of effect on the same outputs.
+    pub fn is_like(&self, other: &StepOutcome) -> bool {
+        let own = self.effects.iter().map(|effect| (&effect.kind, &effect.output));
+        let others = other.effects.iter().map(|effect| (&effect.kind, &effect.output));
+        self.ending == other.ending && own.eq(others)
+    }
+
+    /// The size of each effect.
+    pub fn sizes(&self) -> Vec<u64> {
+        self.effects.iter().map(|effect| effect.size).collect()
     }
 }

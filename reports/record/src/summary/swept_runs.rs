@@ -50,7 +50,18 @@ type EffectKind = (String, Option<String>);
 struct Trials {
     earliest: Position,
     /// The outcomes by their ending and the kinds of their effects, so the worst comes first.
-    outcomes: BTreeMap<(Ending, Vec<EffectKind>), StepOutcome>,
+    outcomes: BTreeMap<OutcomeKey, StepOutcome>,
+    /// The number of further places that the runs of each outcome stand for, by their cell.
+    stands_for: BTreeMap<(OutcomeKey, Place), u64>,
+}
+
+type OutcomeKey = (Ending, Vec<EffectKind>);
+
+impl Place {
+    fn of(tried: &TriedStep) -> Place {
+        let TriedStep { role, step, fault } = tried.clone();
+        Place { role, step, fault }
+    }
 }
 
 /// Whether a run belongs into a table of steps. A first run that did not hold does not: no trial
@@ -64,7 +75,7 @@ pub(crate) fn is_swept(record: &Record) -> bool {
 
 impl SweptRuns {
     pub(crate) fn add(&mut self, record: &Record, history: &History) {
-        let Some(TriedStep { role, step, fault }) = history.steps.trial.last().cloned() else {
+        let Some(place) = history.steps.trial.last().map(Place::of) else {
             self.first_runs.insert(record.run.seed, record.clone());
             return;
         };
@@ -76,8 +87,12 @@ impl SweptRuns {
         }
         let cells = if history.steps.trial.len() > 1 { &mut self.pairs } else { &mut self.singles };
         cells
-            .entry(Place { role, step, fault })
-            .or_insert_with(|| Trials { earliest: position(record), outcomes: BTreeMap::new() })
+            .entry(place)
+            .or_insert_with(|| Trials {
+                earliest: position(record),
+                outcomes: BTreeMap::new(),
+                stands_for: BTreeMap::new(),
+            })
             .add(record, history);
     }
 
@@ -122,8 +137,12 @@ impl Trials {
         let effects = effects(record, history);
         let kinds =
             effects.iter().map(|effect| (effect.kind.clone(), effect.output.clone())).collect();
+        let key: OutcomeKey = (ending, kinds);
+        for tried in &history.steps.stands_for {
+            *self.stands_for.entry((key.clone(), Place::of(tried))).or_default() += 1;
+        }
         let new = StepOutcome { ending, runs: 0, effects, record: record.clone() };
-        let known = self.outcomes.entry((ending, kinds)).or_insert_with(|| new.clone());
+        let known = self.outcomes.entry(key).or_insert_with(|| new.clone());
         if rank_as_example(&new) > rank_as_example(known) {
             *known = StepOutcome { runs: known.runs, ..new };
         }
@@ -133,8 +152,7 @@ impl Trials {
 
 /// The run with the largest effects stands for an outcome, and of equal ones the earliest.
 fn rank_as_example(outcome: &StepOutcome) -> (Vec<u64>, Reverse<Position>) {
-    let sizes = outcome.effects.iter().map(|effect| effect.size).collect();
-    (sizes, Reverse(position(&outcome.record)))
+    (outcome.sizes(), Reverse(position(&outcome.record)))
 }
 
 fn position(record: &Record) -> Position {
@@ -165,7 +183,13 @@ fn with_trials<'a>(
     for (place, trials) in in_order {
         let cell = cell_of(row_of(&mut rows, &place.role, &place.step), &place.fault);
         cell.outcomes = trials.outcomes.values().collect();
-        cell.planned = cell.planned.max(cell.runs());
+        for ((key, other), places) in &trials.stands_for {
+            let cell = cell_of(row_of(&mut rows, &other.role, &other.step), &other.fault);
+            cell.stood_for.push((&trials.outcomes[key], *places));
+        }
+    }
+    for cell in rows.iter_mut().flat_map(|row| &mut row.cells) {
+        cell.planned = cell.planned.max(cell.runs() + cell.places_stood_for());
     }
     rows
 }
@@ -188,7 +212,7 @@ fn cell_of<'r, 'a>(row: &'r mut StepRow<'a>, fault: &'a str) -> &'r mut StepCell
     let known = row.cells.iter().position(|cell| cell.fault == fault);
     let at = known.unwrap_or(row.cells.len());
     if known.is_none() {
-        row.cells.push(StepCell { fault, planned: 0, outcomes: Vec::new() });
+        row.cells.push(StepCell { fault, planned: 0, outcomes: Vec::new(), stood_for: Vec::new() });
     }
     &mut row.cells[at]
 }
