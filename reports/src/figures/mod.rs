@@ -153,7 +153,8 @@ pub fn figures(report: &Report) -> Vec<Figure> {
     }
     for table in report.rows.iter().filter_map(Row::step_table) {
         let findings = table.findings().into_iter().take(sequence::DIAGRAMS_MAX);
-        sequences.extend(findings.filter_map(|finding| sequence::sequence(&finding.record)));
+        sequences
+            .extend(findings.filter_map(|finding| sequence::sequence(&finding.example.record)));
     }
     list.extend(numbered("history", timelines.into_iter()));
     list.extend(numbered("witness", witnesses.into_iter()));

@@ -6,9 +6,11 @@ use super::{svg, tradeoff};
 use crate::figures::sequence::{DIAGRAMS_MAX, sequence};
 use aftermath_record::files::RenderError;
 use aftermath_record::record::Status;
-use aftermath_record::summary::step_table::{StepCell, StepOutcome, StepRow, StepTable, columns};
+use aftermath_record::summary::findings::Finding;
+use aftermath_record::summary::step_table::{StepCell, StepRow, StepTable, columns};
 use aftermath_record::summary::{Report, Row};
 use aftermath_record::words::shown_case;
+use aftermath_record::words::step_run::open_reason;
 use aftermath_terminal::cells::verdict_badge;
 use aftermath_terminal::explain::explain;
 use aftermath_terminal::step_table::{self as words, PAIRS_TITLE, by_role};
@@ -36,8 +38,8 @@ pub(super) fn scenario(rows: &[Row], report: &Report) -> Result<Value, RenderErr
 fn case(report: &Report, row: &Row, table: &StepTable) -> Result<Value, RenderError> {
     let findings = table.findings();
     let mut shown = Vec::new();
-    for (nth, outcome) in findings.iter().enumerate() {
-        shown.push(finding(row, outcome, nth < DIAGRAMS_MAX)?);
+    for (index, found) in findings.iter().enumerate() {
+        shown.push(finding(row, index, found)?);
     }
     Ok(context! {
         name => shown_case(&row.case).to_owned(),
@@ -53,7 +55,7 @@ fn case(report: &Report, row: &Row, table: &StepTable) -> Result<Value, RenderEr
 }
 
 /// A table, with its rows by role; `None` if it has no rows.
-fn steps(rows: &[StepRow], findings: &[&StepOutcome]) -> Option<Value> {
+fn steps(rows: &[StepRow], findings: &[Finding]) -> Option<Value> {
     let faults = columns(rows);
     let mut roles = Vec::new();
     for of_role in by_role(rows) {
@@ -65,27 +67,32 @@ fn steps(rows: &[StepRow], findings: &[&StepOutcome]) -> Option<Value> {
     (!rows.is_empty()).then(|| context! { faults, has_counts, roles })
 }
 
-fn line(row: &StepRow, faults: &[&str], findings: &[&StepOutcome]) -> Value {
+fn line(row: &StepRow, faults: &[&str], findings: &[Finding]) -> Value {
     let cells: Vec<Value> = faults.iter().map(|fault| cell(row.cell(fault), findings)).collect();
     context! { name => row.name.to_owned(), count => words::count_text(row), cells }
 }
 
-/// The lines of a cell, and the number of its worst finding, to which it links.
-fn cell(cell: Option<&StepCell>, findings: &[&StepOutcome]) -> Value {
-    let worst = cell.and_then(|cell| cell.results().first().map(|(outcome, _)| *outcome));
-    let finding = worst.and_then(|worst| {
-        findings.iter().position(|finding| finding.record.run == worst.record.run)
-    });
-    context! { marks => Serde(words::marks(cell)), finding => finding.map(|at| at + 1) }
+/// The lines of a cell, each with the numbers of its findings, to which it links.
+fn cell(cell: Option<&StepCell>, findings: &[Finding]) -> Value {
+    let mut numbers =
+        cell.map(|cell| words::findings_of_marks(cell, findings)).unwrap_or_default().into_iter();
+    let mut lines = Vec::new();
+    for mark in words::marks(cell) {
+        let own: Vec<usize> = numbers.next().unwrap_or_default().iter().map(|at| at + 1).collect();
+        lines.push(context! { mark => Serde(mark), findings => own });
+    }
+    Value::from(lines)
 }
 
-fn finding(row: &Row, outcome: &StepOutcome, has_diagram: bool) -> Result<Value, RenderError> {
+fn finding(row: &Row, index: usize, finding: &Finding) -> Result<Value, RenderError> {
+    let outcome = finding.example;
     let record = &outcome.record;
-    let diagram = if has_diagram { sequence(record) } else { None };
+    let diagram = if index < DIAGRAMS_MAX { sequence(record) } else { None };
     let history = record.history.as_deref();
     Ok(context! {
         mark => Serde(words::finding(outcome)),
-        runs => outcome.runs,
+        reason => open_reason(record),
+        sightings => Serde(words::sightings(finding)),
         told => Serde(explain(record)),
         diagram => diagram.as_ref().map(svg).transpose()?,
         links => history.map(|history| links(row, history.folder.as_deref(), &history.nodes)),

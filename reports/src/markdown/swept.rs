@@ -3,7 +3,9 @@
 use super::outputs;
 use super::text::{ROWS_MAX, escaped, fenced, item, other_rows, write};
 use aftermath_record::summary::Row;
-use aftermath_record::summary::step_table::{StepOutcome, StepRow, StepTable, columns};
+use aftermath_record::summary::findings::Finding;
+use aftermath_record::summary::step_table::{StepRow, StepTable, columns};
+use aftermath_record::words::step_run::open_reason;
 use aftermath_record::words::{capital, shown_case};
 use aftermath_terminal::fields::{Field, Table};
 use aftermath_terminal::sequence;
@@ -21,7 +23,9 @@ pub(super) fn render(rows: &[Row]) -> Vec<String> {
             parts.push(format!("{}\n\n", escaped(&words::headline(&table))));
         }
         parts.push(tables(row, &table) + &not_tried(&table));
-        parts.extend(table.findings().into_iter().map(finding));
+        parts.extend(
+            table.findings().iter().enumerate().map(|(index, found)| finding(index, found)),
+        );
     }
     parts.extend(outputs::of_sweep(rows));
     parts
@@ -65,15 +69,28 @@ fn not_tried(table: &StepTable) -> String {
     if items.is_empty() { items } else { format!("**Not tried**\n\n{items}\n") }
 }
 
-fn finding(outcome: &StepOutcome) -> String {
-    let record = &outcome.record;
-    let mut text = format!("**{}**\n\n", escaped(words::finding(outcome).to_string().trim_end()));
-    if let Some(reason) = words::reason(outcome) {
-        text += &format!("{}\n", item(reason));
+fn finding(index: usize, finding: &Finding) -> String {
+    let record = &finding.example.record;
+    let mark = words::finding(finding.example);
+    // GitHub would turn "#1" into a link to an issue.
+    let title = format!("{}\u{a0}Finding {}: {}", mark.sign, index + 1, mark.words);
+    let mut text = format!("**{}**\n\n", escaped(title.trim_end()));
+    if let Some(reason) = open_reason(record) {
+        text += &format!("{}\n", item(&reason));
+    }
+    text += &format!("{}\n", fenced("sh", std::slice::from_ref(&record.replay)));
+    if let Some(sightings) = words::sightings(finding) {
+        let items: String = sightings.lines.iter().map(|line| item(line)).collect();
+        let title = capital(&sightings.title);
+        text += &if items.is_empty() {
+            format!("{title}.\n\n")
+        } else {
+            format!("{title}\n\n{items}\n")
+        };
     }
     let sequence = sequence::as_text(record);
     if !sequence.is_empty() {
         text += &format!("{}\n", fenced("text", &sequence));
     }
-    text + &format!("{}\n", fenced("sh", std::slice::from_ref(&record.replay)))
+    text
 }

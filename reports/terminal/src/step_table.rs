@@ -4,6 +4,7 @@
 use crate::history_summary::late_note;
 use aftermath_record::format::history::kind;
 use aftermath_record::format::record::Status;
+use aftermath_record::summary::findings::Finding;
 use aftermath_record::summary::row::Row;
 use aftermath_record::summary::step_table::{StepCell, StepOutcome, StepRow, StepTable, columns};
 use aftermath_record::words::step_run::{self, Ending};
@@ -97,6 +98,16 @@ pub(crate) fn parts<'a>(cell: &StepCell<'a>) -> Vec<Part<'a>> {
         parts.retain(|part| part.outcomes[0].ending != Ending::Held);
     }
     parts
+}
+
+/// For each of the [`marks`] of a cell, the indices of its findings.
+pub fn findings_of_marks(cell: &StepCell, findings: &[Finding]) -> Vec<Vec<usize>> {
+    let mut all = Vec::new();
+    for part in parts(cell) {
+        let is_own = |at: &usize| part.outcomes.iter().any(|outcome| findings[*at].has(outcome));
+        all.push((0..findings.len()).filter(is_own).collect());
+    }
+    all
 }
 
 fn mark_of(outcome: &StepOutcome) -> Mark {
@@ -244,12 +255,34 @@ pub fn finding(outcome: &StepOutcome) -> Mark {
     Mark::of_ending(outcome.ending, step_run::finding(&outcome.record).unwrap_or_default())
 }
 
-/// What the sentence of a finding leaves open: the first reason of a run that has no anomaly to
-/// name, such as one whose node failed.
-pub fn reason(outcome: &StepOutcome) -> Option<&str> {
-    let record = &outcome.record;
-    let has_violation = record.history.as_ref()?.violations().next().is_some();
-    record.reasons.first().filter(|_| !has_violation).map(String::as_str)
+/// The name of the finding with this index, by which cells refer to it: "#1".
+pub fn number(index: usize) -> String {
+    format!("#{}", index + 1)
+}
+
+/// Where else a finding was seen.
+#[derive(Serialize)]
+pub struct Sightings {
+    /// "seen in 5 runs, with a fault at:".
+    pub title: String,
+    /// One for each step: "XACK orders to queue1: process-crash, lost-reply". A finding in a single
+    /// cell has none.
+    pub lines: Vec<String>,
+}
+
+/// Where a finding was seen; `None` if its sentence says all of that.
+pub fn sightings(finding: &Finding) -> Option<Sightings> {
+    let cells: usize = finding.sightings.iter().map(|sighting| sighting.faults.len()).sum();
+    let runs = plural(finding.runs(), "run");
+    if cells == 1 {
+        let title = format!("seen in {runs} at this step");
+        return (finding.runs() > 1).then_some(Sightings { title, lines: Vec::new() });
+    }
+    let fault = if finding.is_of_pairs { "the second fault" } else { "a fault" };
+    let title = format!("seen in {runs}, with {fault} at:");
+    let steps = finding.sightings.iter();
+    let lines = steps.map(|seen| format!("{}: {}", seen.step, seen.faults.join(", "))).collect();
+    Some(Sightings { title, lines })
 }
 
 /// What "held" means in a table, and what else its reader should know.

@@ -20,7 +20,7 @@
 //! | the overhead beside an outcome: network or CPU time | [`cost`] |
 //! | comparing rows by two quantities | [`measure`], [`frontier`] |
 //! | the faults that met each protocol point | [`coverage`] |
-//! | the sweep of a cluster, step by step | [`step_table`] |
+//! | the sweep of a cluster, step by step | [`step_table`], [`findings`] |
 //!
 //! This layer uses [`crate::words`] to name rows and to count equal findings. Sentences and cells
 //! about its sums belong in the crate `aftermath-terminal`.
@@ -29,11 +29,13 @@ pub mod application_runs;
 mod conditions;
 pub mod cost;
 pub mod coverage;
+pub mod findings;
 pub mod frontier;
 pub mod harm;
 pub mod history_runs;
 pub mod measure;
 pub mod overview;
+mod progress;
 mod report;
 pub mod row;
 pub mod setting;

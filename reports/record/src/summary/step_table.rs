@@ -8,6 +8,7 @@
 //! all of them. Cells count places, and totals count runs.
 
 use crate::format::record::{Record, Status};
+use crate::summary::progress::Progress;
 use crate::words::step_run::{ERROR_REPLY, Effect, Ending, LOST_REPLY, LOST_REQUEST, OVERLAP};
 use aftermath_units::sorting::sort_by_key;
 
@@ -66,7 +67,8 @@ pub struct StepCell<'a> {
     pub stood_for: Vec<(&'a StepOutcome, u64)>,
 }
 
-/// The runs of a cell that ended alike, apart from their numbers.
+/// The runs of a cell that ended alike, apart from their numbers. Those that did not hold also have
+/// the same cause, and the same position in the program.
 #[derive(Clone, PartialEq, Debug)]
 pub struct StepOutcome {
     pub ending: Ending,
@@ -75,6 +77,10 @@ pub struct StepOutcome {
     pub record: Record,
     /// The effects in that run.
     pub effects: Vec<Effect>,
+    /// What the runs say about their cause, without numbers; empty if they held.
+    pub(crate) cause: String,
+    /// How far the program had come at the fault; unknown if the runs held.
+    pub(crate) progress: Progress,
 }
 
 impl<'a> StepTable<'a> {
@@ -125,28 +131,21 @@ impl<'a> StepTable<'a> {
             _ => Status::Inconclusive,
         }
     }
-
-    /// The outcomes that did not hold: the broken ones, then the stuck ones, then the other
-    /// inconclusive ones, each in the order of the table.
-    pub fn findings(&self) -> Vec<&'a StepOutcome> {
-        let outcomes = self.cells().flat_map(|cell| &cell.outcomes).copied();
-        let mut findings: Vec<&StepOutcome> =
-            outcomes.filter(|outcome| outcome.ending.status() != Status::Held).collect();
-        sort_by_key(&mut findings, |outcome| outcome.ending);
-        findings
-    }
 }
 
 /// The faults that have a planned run in any of these rows, in the order of their columns.
 pub fn columns<'a>(rows: &[StepRow<'a>]) -> Vec<&'a str> {
     let in_use = rows.iter().flat_map(|row| &row.cells).filter(|cell| cell.planned > 0);
     let mut faults: Vec<&str> = in_use.map(|cell| cell.fault).collect();
-    sort_by_key(&mut faults, |fault| {
-        let usual = COLUMN_ORDER.iter().position(|known| known == fault);
-        (usual.unwrap_or(COLUMN_ORDER.len()), *fault)
-    });
+    sort_by_key(&mut faults, |fault| column_rank(fault));
     faults.dedup();
     faults
+}
+
+/// The key by which faults are sorted into columns.
+pub(super) fn column_rank(fault: &str) -> (usize, &str) {
+    let usual = COLUMN_ORDER.iter().position(|known| *known == fault);
+    (usual.unwrap_or(COLUMN_ORDER.len()), fault)
 }
 
 impl<'a> StepRow<'a> {

@@ -6,9 +6,10 @@
 use crate::format::history::History;
 use crate::format::program_steps::{SweepPlan, TriedStep};
 use crate::format::record::{Record, Status};
+use crate::summary::progress::Progress;
 use crate::summary::step_table::{StepCell, StepOutcome, StepRow, StepTable};
 use crate::words::distinct;
-use crate::words::step_run::{Ending, effects};
+use crate::words::step_run::{Ending, cause_without_numbers, effects};
 use aftermath_units::sorting::sort_by_key;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -55,7 +56,7 @@ struct Trials {
     stands_for: BTreeMap<(OutcomeKey, Place), u64>,
 }
 
-type OutcomeKey = (Ending, Vec<EffectKind>);
+type OutcomeKey = (Ending, Vec<EffectKind>, String, Progress);
 
 impl Place {
     fn of(tried: &TriedStep) -> Place {
@@ -137,11 +138,15 @@ impl Trials {
         let effects = effects(record, history);
         let kinds =
             effects.iter().map(|effect| (effect.kind.clone(), effect.output.clone())).collect();
-        let key: OutcomeKey = (ending, kinds);
+        let (cause, progress) = match ending.status() {
+            Status::Held => (String::new(), Progress::default()),
+            _ => (cause_without_numbers(record, history), Progress::of(&history.steps)),
+        };
+        let key: OutcomeKey = (ending, kinds, cause.clone(), progress.clone());
         for tried in &history.steps.stands_for {
             *self.stands_for.entry((key.clone(), Place::of(tried))).or_default() += 1;
         }
-        let new = StepOutcome { ending, runs: 0, effects, record: record.clone() };
+        let new = StepOutcome { ending, runs: 0, effects, cause, progress, record: record.clone() };
         let known = self.outcomes.entry(key).or_insert_with(|| new.clone());
         if rank_as_example(&new) > rank_as_example(known) {
             *known = StepOutcome { runs: known.runs, ..new };

@@ -178,6 +178,42 @@ pub fn finding(record: &Record) -> Option<String> {
     Some(format!("{cause}: {}{meanings}", list(effects.collect())))
 }
 
+/// What the sentence of a finding leaves open: why a node failed, or else the first reason of a run
+/// that has no anomaly to name. Of a log that it quotes, only the last error is kept.
+pub fn open_reason(record: &Record) -> Option<String> {
+    let history = record.history.as_deref()?;
+    let has_violation = history.violations().next().is_some();
+    if has_violation && failure(record).is_none() {
+        return None;
+    }
+    let is_of_violation =
+        |reason: &str| history.violations().any(|it| reason.starts_with(&it.text));
+    record.reasons.iter().find(|reason| !is_of_violation(reason)).map(|it| from_last_error(it))
+}
+
+/// A sentence that quotes the end of a log, without the lines before the last one that names an
+/// error. That is the last line in Python, and the first of the trace in Java or Node.js.
+fn from_last_error(reason: &str) -> String {
+    let lines: Vec<&str> = reason.lines().collect();
+    let names_error = |line: &&str| {
+        let line = line.trim_start().to_lowercase();
+        let is_frame = line.starts_with("at ") || line.starts_with('/');
+        !is_frame && ["error", "exception", "panic", "fatal"].iter().any(|word| line.contains(word))
+    };
+    match lines.iter().rposition(names_error) {
+        Some(error) if error > 1 => [&lines[..1], &lines[error..]].concat().join("\n"),
+        _ => reason.to_owned(),
+    }
+}
+
+/// What a run says about the cause of its effects. Ids, counts and times differ between the runs of
+/// one bug, so all digits are left out.
+pub(crate) fn cause_without_numbers(record: &Record, history: &History) -> String {
+    let meanings = history.application.iter().flat_map(|application| &application.causes);
+    let texts: Vec<String> = meanings.cloned().chain(open_reason(record)).collect();
+    texts.join("\n").replace(|letter: char| letter.is_ascii_digit(), "")
+}
+
 /// "crashed after A, before B, and again after C". The faults of `trial` that never started follow
 /// those that did.
 fn cause(faults: &[StepFault], trial: &[TriedStep]) -> Option<String> {

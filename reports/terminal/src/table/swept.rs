@@ -3,15 +3,19 @@
 use super::text::{lines, paragraph};
 use crate::grid::{BOLD, Cell, Column, DIM, GAP, Stack, clean, layout_as_matrix, paint, wrap};
 use crate::screen::Screen;
-use crate::step_table::{self as words, PAIRS_TITLE, by_role, marks};
+use crate::step_table::{self as words, PAIRS_TITLE, Sightings, by_role, marks};
 use crate::systems::scenario_title;
+use aftermath_record::summary::findings::Finding;
 use aftermath_record::summary::row::Row;
-use aftermath_record::summary::step_table::{StepOutcome, StepRow, StepTable, columns};
+use aftermath_record::summary::step_table::{StepRow, StepTable, columns};
+use aftermath_record::words::step_run::open_reason;
 use aftermath_record::words::{plural, shown_case};
 use unicode_width::UnicodeWidthStr;
 
 /// The findings of a case that are printed.
 const FINDINGS_MAX: usize = 20;
+/// The steps of a finding that are printed.
+const SIGHTINGS_MAX: usize = 6;
 /// The characters of the longest word in a finding. A line cannot wrap within a word.
 const FINDING_WORD_MAX: usize = 64;
 /// The least width of the names of steps. If the screen has less room, the table is divided.
@@ -42,8 +46,8 @@ pub(super) fn render(row: &Row, table: &StepTable, screen: Screen) -> String {
         text += &lines(&format!("* {note}"), 2, DIM, colour);
     }
     let findings = table.findings();
-    for outcome in findings.iter().take(FINDINGS_MAX) {
-        text += &finding(outcome, screen);
+    for (index, found) in findings.iter().enumerate().take(FINDINGS_MAX) {
+        text += &finding(index, found, screen);
     }
     if findings.len() > FINDINGS_MAX {
         let more = plural((findings.len() - FINDINGS_MAX) as u64, "more finding");
@@ -140,15 +144,27 @@ fn shortened(text: &str, most: usize) -> String {
     words.join(" ")
 }
 
-fn finding(outcome: &StepOutcome, screen: Screen) -> String {
+fn finding(index: usize, finding: &Finding, screen: Screen) -> String {
+    let outcome = finding.example;
     let colour = screen.colour;
     let mark = words::finding(outcome);
-    let sentence = format!("{} {}", mark.sign, shortened(&mark.words, FINDING_WORD_MAX));
+    let place = shortened(&mark.words, FINDING_WORD_MAX);
+    let sentence = format!("{} {} {place}", mark.sign, words::number(index));
     // Wrapping comes first, so that a key such as "n = 7" stays in one line.
     let sentence = Cell::of_class(sentence.replace(" = ", "\u{a0}=\u{a0}"), mark.class);
     let line = format!("  {}\n", paint(&clean(&sentence.text), sentence.style, colour));
     let mut text = format!("\n{}", screen.fit(&line).replace('\u{a0}', " "));
-    text.extend(words::reason(outcome).map(|reason| lines(reason, 4, DIM, colour)));
+    text.extend(open_reason(&outcome.record).map(|reason| lines(&reason, 4, "", colour)));
+    if let Some(Sightings { title, lines }) = words::sightings(finding) {
+        text += &paragraph(&title, 4, DIM, colour);
+        for line in lines.iter().take(SIGHTINGS_MAX) {
+            text += &paragraph(&shortened(line, FINDING_WORD_MAX), 6, DIM, colour);
+        }
+        if lines.len() > SIGHTINGS_MAX {
+            let more = plural((lines.len() - SIGHTINGS_MAX) as u64, "more step");
+            text += &paragraph(&format!("and {more}, see the table"), 6, DIM, colour);
+        }
+    }
     // The command stays in one line however long it is, so that it can be pasted.
     text + &format!("    {}\n", clean(&outcome.record.replay))
 }
