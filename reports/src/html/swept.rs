@@ -19,14 +19,15 @@ use minijinja::value::{Serde, Value};
 
 pub(super) fn scenario(rows: &[Row], report: &Report) -> Result<Value, RenderError> {
     let mut cases = Vec::new();
-    for row in rows {
-        if let Some(table) = row.step_table() {
-            cases.push(case(report, row, &table)?);
-        }
+    let mut findings = 0;
+    for (row, table) in words::worst_first(rows) {
+        findings += table.findings().len();
+        cases.push(case(report, row, &table)?);
     }
     let is_application = rows.iter().any(|row| row.application().is_some());
     Ok(context! {
         swept => cases,
+        findings,
         tradeoff => if is_application { tradeoff::values(rows, report)? } else { None },
         pairs_title => PAIRS_TITLE,
         // A page with a comparison of systems folds the sections that have neither.

@@ -1,4 +1,4 @@
-//! The table of steps of a swept case as Markdown, with its findings and what was not tried.
+//! The sweep of a scenario as Markdown: its findings, its steps, and what was not tried.
 
 use super::outputs;
 use super::text::{ROWS_MAX, escaped, fenced, item, other_rows, write};
@@ -6,26 +6,37 @@ use aftermath_record::summary::Row;
 use aftermath_record::summary::findings::Finding;
 use aftermath_record::summary::step_table::{StepRow, StepTable, columns};
 use aftermath_record::words::step_run::open_reason;
-use aftermath_record::words::{capital, shown_case};
+use aftermath_record::words::{capital, plural, shown_case};
 use aftermath_terminal::fields::{Field, Table};
 use aftermath_terminal::sequence;
 use aftermath_terminal::step_table::{self as words, PAIRS_TITLE};
 
-/// The parts of the text about the swept cases of a scenario. What was not tried stands before the
-/// findings, so that it is never the part that a full page drops.
+/// The findings of a case that are written. More could fill the page before it says what was not
+/// tried.
+const FINDINGS_MAX: usize = 20;
+
+/// The parts of the text about the swept cases of a scenario. The verdicts and findings of all cases
+/// come before the first table.
 pub(super) fn render(rows: &[Row]) -> Vec<String> {
+    let cases = words::worst_first(rows);
     let mut parts = Vec::new();
-    for row in rows {
-        let Some(table) = row.step_table() else { continue };
-        parts.push(format!("#### {}\n\n", escaped(shown_case(&row.case))));
+    for (row, table) in &cases {
         // The headline of a single case is that of its scenario.
-        if rows.len() > 1 {
-            parts.push(format!("{}\n\n", escaped(&words::headline(&table))));
+        if cases.len() > 1 {
+            let name = escaped(shown_case(&row.case));
+            parts.push(format!("#### {name}\n\n{}\n\n", escaped(&words::headline(table))));
         }
-        parts.push(tables(row, &table) + &not_tried(&table));
-        parts.extend(
-            table.findings().iter().enumerate().map(|(index, found)| finding(index, found)),
-        );
+        let findings = table.findings();
+        let shown = findings.iter().enumerate().take(FINDINGS_MAX);
+        parts.extend(shown.map(|(index, found)| finding(index, found)));
+        if findings.len() > FINDINGS_MAX {
+            let more = plural((findings.len() - FINDINGS_MAX) as u64, "more finding");
+            parts.push(format!("and {more}, see `report.html`\n\n"));
+        }
+    }
+    for (row, table) in &cases {
+        let title = format!("#### Steps of {}\n\n", escaped(shown_case(&row.case)));
+        parts.push(title + &tables(row, table) + &not_tried(table));
     }
     parts.extend(outputs::of_sweep(rows));
     parts

@@ -50,7 +50,7 @@ fn one_effect_in_one_window_is_one_finding_with_one_command() {
         assert_eq!(text.matches("aftermath replay").count(), 1, "{text}");
     }
     let page = html::render(&report(&records)).unwrap();
-    assert_eq!(page.matches("href=\"#finding-1-1-1\"").count(), 4);
+    assert_eq!(page.matches("aria-label=\"Finding 1\"").count(), 4);
 }
 
 #[test]
@@ -115,4 +115,15 @@ fn a_node_that_fails_shows_its_last_error_and_another_error_is_another_finding()
     }
     fail(&mut records[10], "KeyError: position");
     assert_eq!(findings(&records).len(), 2);
+}
+
+#[test]
+fn the_findings_of_all_cases_come_before_any_table_and_broken_cases_first() {
+    let records = [held_sweep("a-correct"), sweep(&[(CRASH, ACK, kind::LOST)])].concat();
+    let page = html::render(&report(&records)).unwrap();
+    for text in [terminal(&records), markdown::render(&report(&records)), page] {
+        let order = ["value 7 lost", "aftermath replay", "all held", "XREADGROUP orders to queue1"];
+        let places = order.map(|words| text.find(words).expect(words));
+        assert!(places.is_sorted(), "{text}");
+    }
 }

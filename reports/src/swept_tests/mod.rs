@@ -75,7 +75,7 @@ fn varied_sweep() -> Vec<Record> {
 }
 
 #[test]
-fn the_terminal_shows_the_table_the_findings_and_what_was_not_tried() {
+fn the_terminal_shows_the_findings_the_table_and_what_was_not_tried() {
     let text = terminal(&varied_sweep());
     assert_eq!(text, include_str!("../../tests/swept.txt"), "\n{text}");
 }

@@ -10,6 +10,7 @@ use aftermath_record::summary::step_table::{StepCell, StepOutcome, StepRow, Step
 use aftermath_record::words::step_run::{self, Ending};
 use aftermath_record::words::{self, distinct, list, plural};
 use serde::Serialize;
+use std::cmp::Reverse;
 use std::fmt;
 
 /// The title of the rows with two faults.
@@ -183,6 +184,14 @@ pub(crate) fn headline_of_cases(rows: &[Row]) -> String {
         }
     }
     format!("{} swept step by step: {}.", plural(tables.len() as u64, "case"), list(counts))
+}
+
+/// The swept cases among some rows with their tables, in the order in which a reader needs them:
+/// broken, inconclusive, held.
+pub fn worst_first(rows: &[Row]) -> Vec<(&Row, StepTable<'_>)> {
+    let mut cases: Vec<_> = rows.iter().filter_map(|row| Some((row, row.step_table()?))).collect();
+    cases.sort_by_key(|(_, table)| Reverse(table.status()));
+    cases
 }
 
 /// The verdict on a swept case in one word.

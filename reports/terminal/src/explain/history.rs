@@ -58,14 +58,17 @@ pub fn in_full(record: &Record, history: &History) -> String {
         Some(run) => application::measurements(record, run),
         None => measurements(history),
     };
-    lines.extend(measurements.into_iter().map(|line| (2, line)));
     let sequence = sequence::as_text(record);
     let finding = words::step_run::finding(record);
     if finding.is_some() || !sequence.is_empty() {
         lines.push((0, String::new()));
         lines.extend(finding.map(|finding| (2, finding)));
         lines.extend(sequence.into_iter().map(|line| (4, line)));
+        if !measurements.is_empty() {
+            lines.push((0, String::new()));
+        }
     }
+    lines.extend(measurements.into_iter().map(|line| (2, line)));
     let timeline = timeline(record, history);
     if !timeline.is_empty() {
         lines.push((0, String::new()));

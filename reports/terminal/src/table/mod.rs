@@ -63,9 +63,7 @@ pub fn render_in(report: &Report, folder: &Path, screen: Screen) -> String {
         if !outputs.is_empty() || !histories.is_empty() {
             text.push('\n');
         }
-        for row in rows {
-            text.extend(row.step_table().map(|table| swept::render(row, &table, screen)));
-        }
+        text += &swept::render(rows, screen);
         let swept: Vec<Row> = rows.iter().filter(|row| row.is_swept()).cloned().collect();
         text += &outputs::of_sweep(&swept, screen);
     }

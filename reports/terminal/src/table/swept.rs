@@ -1,4 +1,4 @@
-//! The terminal's table of steps for a swept case, with its findings and what was not tried.
+//! The sweep of a scenario in the terminal: its findings, its steps, and what was not tried.
 
 use super::text::{lines, paragraph};
 use crate::grid::{BOLD, Cell, Column, DIM, GAP, Stack, clean, layout_as_matrix, paint, wrap};
@@ -25,14 +25,47 @@ const CELL_ROOM: usize = 14;
 const INDENT: usize = 2;
 const TIMES: &str = "times";
 
-/// Everything about one swept case.
-pub(super) fn render(row: &Row, table: &StepTable, screen: Screen) -> String {
+/// Everything about the swept cases among the rows of a scenario. The verdicts and findings of all
+/// cases come before the first table.
+pub(super) fn render(rows: &[Row], screen: Screen) -> String {
+    let cases = words::worst_first(rows);
+    let mut text = String::new();
+    for (row, table) in &cases {
+        text += &paragraph(&name(row), 0, BOLD, screen.colour);
+        text += &paragraph(&words::headline(table), 2, BOLD, screen.colour);
+        text += &findings(table, screen);
+        text += "\n";
+    }
+    for (row, table) in &cases {
+        if cases.len() > 1 {
+            text += &paragraph(&format!("steps of {}", name(row)), 0, BOLD, screen.colour);
+        }
+        text += &steps(row, table, screen);
+    }
+    text
+}
+
+fn name(row: &Row) -> String {
+    format!("{}, {}", scenario_title(std::slice::from_ref(row)), shown_case(&row.case))
+}
+
+fn findings(table: &StepTable, screen: Screen) -> String {
+    let findings = table.findings();
+    let mut text = String::new();
+    for (index, found) in findings.iter().enumerate().take(FINDINGS_MAX) {
+        text += &finding(index, found, screen);
+    }
+    if findings.len() > FINDINGS_MAX {
+        let more = plural((findings.len() - FINDINGS_MAX) as u64, "more finding");
+        text += &format!("\n  and {more}, see the report\n");
+    }
+    text
+}
+
+/// The tables of a case, with their notes and what was not tried.
+fn steps(row: &Row, table: &StepTable, screen: Screen) -> String {
     let colour = screen.colour;
-    let name = format!("{}, {}", scenario_title(std::slice::from_ref(row)), shown_case(&row.case));
-    let mut text = paragraph(&name, 0, BOLD, colour);
-    text += &paragraph(&words::headline(table), 2, BOLD, colour);
-    text += "\n";
-    text += &tables(&table.singles, screen);
+    let mut text = tables(&table.singles, screen);
     if !table.pairs.is_empty() {
         text += &paragraph(&format!("{PAIRS_TITLE}:"), 2, "", colour);
         text += &tables(&table.pairs, screen);
@@ -44,14 +77,6 @@ pub(super) fn render(row: &Row, table: &StepTable, screen: Screen) -> String {
     }
     for note in words::notes(row, table) {
         text += &lines(&format!("* {note}"), 2, DIM, colour);
-    }
-    let findings = table.findings();
-    for (index, found) in findings.iter().enumerate().take(FINDINGS_MAX) {
-        text += &finding(index, found, screen);
-    }
-    if findings.len() > FINDINGS_MAX {
-        let more = plural((findings.len() - FINDINGS_MAX) as u64, "more finding");
-        text += &format!("\n  and {more}, see the report\n");
     }
     let not_tried = words::not_tried(table);
     if !not_tried.is_empty() {
