@@ -1,6 +1,6 @@
 //! What the cells of a table of steps count and say.
 
-use super::records::{CRASH, held_sweep, stand_for, violate};
+use super::records::{CRASH, add_run, held_sweep, stand_for, violate};
 use super::{assert_says, junit_results, terminal, verdict};
 use aftermath_record::history::kind;
 use aftermath_record::record::{Record, Status};
@@ -50,4 +50,29 @@ fn a_cell_with_missing_runs_says_that_the_others_held() {
     records.remove(6);
     let text = crate::markdown::render(&super::report(&records));
     assert_says(&text, "| = held (1 of 2 runs); ○ not run (1 of 2 runs) |");
+}
+
+#[test]
+fn seven_faults_are_one_table_of_signs_that_refer_to_the_findings() {
+    let mut records = held_sweep("c");
+    for fault in ["process-stop", "overlap", "error-reply", "lost-request", "power-loss"] {
+        for request in 1..3 {
+            add_run(&mut records, fault, request);
+        }
+    }
+    violate(&mut records[3], kind::LOST, 1, &["7"]);
+    violate(&mut records[12], kind::DUPLICATED, 1, &["7"]);
+    records.remove(6);
+    let table = "
+  step of worker          crash  lost   power  lost     error  overlap  stop
+                                 reply  loss   request  reply
+  XREADGROUP orders to    =      =      -      -        -      -        -
+    queue1
+  XACK orders to queue1   ✕ #1   =      =      =        =      =        =
+  INSERT payments to db1  = 1/2  -      =      =        =      ✕ #2     =
+                          ○ 1/2
+";
+    let text = terminal(&records);
+    assert!(text.contains(table), "{text}");
+    assert_says(&text, "* crash is process-crash, stop is process-stop and 1/3 is one of three");
 }

@@ -239,7 +239,8 @@ fn five_faults_fit_into_the_terminal() {
         }
     }
     let text = table::render_in(&report(&records), Path::new(""), Screen::PIPE);
-    assert_eq!(text.matches("not run").count(), 9 + 2, "nine cells, the headline and the legend");
+    let (tables, _) = text.split_once("✕ broken").expect("the legend");
+    assert_eq!(tables.matches('○').count(), 9, "{text}");
     let tables = text.split("\n\n").filter(|part| part.contains("step of"));
     assert!(tables.flat_map(str::lines).all(|line| line.chars().count() <= 80), "{text}");
 }

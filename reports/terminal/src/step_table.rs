@@ -137,7 +137,7 @@ pub fn marks(cell: Option<&StepCell>) -> Vec<Mark> {
 }
 
 /// " (1 of 2 runs)"; nothing if it is all runs of the cell.
-fn share(runs: u64, cell: &StepCell) -> String {
+pub(crate) fn share(runs: u64, cell: &StepCell) -> String {
     if runs == cell.planned {
         return String::new();
     }

@@ -6,6 +6,7 @@ mod failure;
 mod history;
 mod outputs;
 mod services;
+mod step_grid;
 mod streams;
 mod swept;
 mod systems;

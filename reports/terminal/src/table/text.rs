@@ -60,3 +60,17 @@ pub(super) fn lines(text: &str, indent: usize, style: &str, colour: bool) -> Str
     });
     shown.collect()
 }
+
+/// Cuts each word to `most` characters. The cut is in the middle, because long paths and keys differ
+/// most at their ends.
+pub(super) fn shortened(text: &str, most: usize) -> String {
+    let mut words = Vec::new();
+    for word in text.split(' ') {
+        let mut characters: Vec<char> = word.chars().collect();
+        if characters.len() > most {
+            characters.splice(most / 2 - 1..characters.len() - most / 2, ['…']);
+        }
+        words.push(String::from_iter(characters));
+    }
+    words.join(" ")
+}
