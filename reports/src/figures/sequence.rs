@@ -6,9 +6,10 @@ use super::text::{EDGE, headed};
 use crate::font::{self, Weight};
 use crate::scene::{Anchor, Colour, Rect, Scene};
 use crate::style::{FAULT, IMPOSSIBLE, INK, MISSING, NORMAL, OCHRE, PAPER, RED, SMALL, SOFT, TEXT};
+use aftermath_record::history::History;
 use aftermath_record::record::Record;
 use aftermath_record::words::{capital, distinct, shown_case, step_run};
-use aftermath_terminal::sequence::{Entry, EntryKind, entries};
+use aftermath_terminal::sequence::{Entry, EntryKind, entries, is_client};
 
 /// The findings of a case that get a diagram.
 pub(crate) const DIAGRAMS_MAX: usize = 30;
@@ -25,16 +26,17 @@ const LANES_MAX: usize = 6;
 /// The distance of a label from the line of its host.
 const INDENT: i32 = 14;
 
-/// The vertical lines: the nodes that faults hit, and then their peers.
+/// The vertical lines: aftermath's client, the nodes whose calls are shown, and their other peers.
 struct Lanes {
     hosts: Vec<String>,
 }
 
 impl Lanes {
-    fn of(entries: &[Entry]) -> Lanes {
+    fn of(entries: &[Entry], history: &History) -> Lanes {
         let nodes = entries.iter().map(|entry| entry.node);
         let peers = entries.iter().filter_map(|entry| entry.kind.peer());
-        Lanes { hosts: distinct(nodes.chain(peers).map(str::to_owned)) }
+        let clients = peers.clone().filter(|peer| is_client(peer, history)).take(1);
+        Lanes { hosts: distinct(clients.chain(nodes).chain(peers).map(str::to_owned)) }
     }
 
     fn count(&self) -> usize {
@@ -81,17 +83,24 @@ pub(crate) fn sequence(record: &Record) -> Option<Scene> {
     let name = format!("{}: {}, seed {}", run.scenario, shown_case(&run.case), run.seed);
     let title = step_run::finding(record).unwrap_or_else(|| "the calls around the fault".into());
     let (mut scene, heading_y) = headed(WIDTH, &capital(&title), &name);
-    let lanes = Lanes::of(&entries);
+    let lanes = Lanes::of(&entries, record.history.as_deref()?);
     let top = heading_y + 30;
-    let bottom = top + 12 + entries.len() as i32 * ROW;
+    let bottom = top + 12 + entries.iter().map(height).sum::<i32>();
     lanes.draw(&mut scene, top, bottom);
-    for (nth, entry) in (0..).zip(&entries) {
-        draw_entry(&mut scene, entry, &lanes, top + 10 + nth * ROW);
+    let mut row_top = top + 10;
+    for entry in &entries {
+        draw_entry(&mut scene, entry, &lanes, row_top);
+        row_top += height(entry);
     }
-    let note = "Times count from the first fault at a step. Distances are not to scale.";
+    let note = "Times count from the first fault. Distances are not to scale, and not all calls are shown.";
     scene.text((EDGE, bottom + 20), note, SMALL, SOFT, Anchor::Start);
     scene.height = bottom + 32;
     Some(scene)
+}
+
+/// A call that did damage has a second row, which says so.
+fn height(entry: &Entry) -> i32 {
+    if entry.damage.is_some() { 2 * ROW } else { ROW }
 }
 
 /// Draws the row that begins at `top`.
@@ -138,6 +147,10 @@ fn draw_message(scene: &mut Scene, entry: &Entry, lanes: &Lanes, peer: &str, top
             lost_arrow(scene, node_x, peer_x, y);
             RED
         }
+        EntryKind::Send(_) if entry.damage.is_some() => {
+            arrow(scene, node_x, peer_x, y, RED);
+            RED
+        }
         EntryKind::Receive(_) => {
             arrow(scene, peer_x, node_x, y, NORMAL);
             SOFT
@@ -151,7 +164,20 @@ fn draw_message(scene: &mut Scene, entry: &Entry, lanes: &Lanes, peer: &str, top
     if lanes.is_shared(peer) {
         text += &format!(" ({peer})");
     }
-    label(scene, (node_x.min(peer_x) + INDENT, y - 6), &text, colour);
+    let x = node_x.min(peer_x) + INDENT;
+    label(scene, (x, y - 6), &text, colour);
+    if let Some(damage) = entry.damage {
+        draw_damage(scene, (x, y + 18), damage);
+    }
+}
+
+/// The words below a call that did damage, with a sign that points up at it.
+fn draw_damage(scene: &mut Scene, (x, y): (i32, i32), damage: &str) {
+    let text = font::shorten_in(Weight::Bold, damage, TEXT, WIDTH - EDGE - x - 16);
+    let width = font::width_in(Weight::Bold, &text, TEXT);
+    scene.rect(Rect(x - 2, y - 12, x + width + 18, y + 4), PAPER);
+    scene.area(&[(x + 5, y - 10), (x, y), (x + 10, y)], RED);
+    scene.bold((x + 16, y), &text, TEXT, RED, Anchor::Start);
 }
 
 fn arrow(scene: &mut Scene, from_x: i32, to_x: i32, y: i32, colour: Colour) {

@@ -178,7 +178,16 @@ fn calls(start_ns: u64, count: usize) -> Vec<ShownPoint> {
         };
         let at_ns = start_ns + nth as u64 * CALL_NS;
         let peer = Some(peer.to_owned());
-        points.push(ShownPoint { at_ns, node: "worker1".into(), action, peer, text });
+        points.push(ShownPoint {
+            at_ns,
+            node: "worker1".into(),
+            action,
+            peer,
+            text,
+            repeats: 0,
+            about: None,
+            damage: None,
+        });
     }
     points
 }

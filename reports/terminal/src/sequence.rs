@@ -12,6 +12,10 @@ use unicode_width::UnicodeWidthStr;
 
 /// The entries on each side of a fault that the text shows.
 const CONTEXT: usize = 4;
+/// The entries after an overlap that the text shows. They are the request that went through.
+const OVERLAP_CONTEXT: usize = 20;
+/// A longer row of changes of files is shortened.
+const FILE_ROW_MAX: usize = 3;
 /// The most events in a sequence. A node that keeps exiting has hundreds.
 const EVENTS_MAX: usize = 8;
 
@@ -24,6 +28,11 @@ pub struct Entry<'a> {
     pub kind: EntryKind<'a>,
     /// The name of a point, or what happened to the node: "XACK orders", "crashed".
     pub text: String,
+    /// What the call is known to have done wrong.
+    pub damage: Option<&'a str>,
+    /// Whether the call is known to concern an input or a row of the finding, or is the last request
+    /// of a client before a fault.
+    is_key: bool,
     at_ns: u64,
 }
 
@@ -60,7 +69,7 @@ impl<'a> EntryKind<'a> {
 
 impl<'a> Entry<'a> {
     fn new(at_ns: u64, node: &'a str, kind: EntryKind<'a>, text: String) -> Entry<'a> {
-        Entry { when: String::new(), node, kind, text, at_ns }
+        Entry { when: String::new(), node, kind, text, damage: None, is_key: false, at_ns }
     }
 }
 
@@ -91,6 +100,8 @@ pub fn entries(record: &Record) -> Vec<Entry<'_>> {
     entries.extend(events(history, first_point.at_ns));
     // The sort is stable, so a fault stays behind its point, which has the same time.
     entries.sort_by_key(|entry| entry.at_ns);
+    mark_requests(&mut entries, history);
+    let mut entries = fold_files(entries);
     for entry in &mut entries {
         entry.when = offset(entry.at_ns, first_fault.at_ns);
     }
@@ -110,7 +121,62 @@ fn of_point<'a>(point: &'a ShownPoint, faults: &[StepFault]) -> Entry<'a> {
         PointAction::Receive => EntryKind::Receive(peer),
         PointAction::File => EntryKind::File,
     };
-    Entry::new(point.at_ns, &point.node, kind, point.text.clone())
+    let mut text = point.text.clone();
+    if point.repeats > 0 {
+        text += &format!(", {} times", point.repeats.saturating_add(1));
+    }
+    if let Some(about) = &point.about {
+        text += &format!(" ({about})");
+    }
+    let damage = point.damage.as_deref();
+    let is_key = damage.is_some() || point.about.is_some();
+    Entry { damage, is_key, ..Entry::new(point.at_ns, &point.node, kind, text) }
+}
+
+/// Whether a host is one of aftermath's clients.
+pub fn is_client(host: &str, history: &History) -> bool {
+    let has_number = host.strip_prefix('c').is_some_and(|number| number.parse::<u32>().is_ok());
+    has_number && !history.nodes.iter().any(|node| node == host)
+}
+
+/// Marks the last request that each node had got from a client when its fault came.
+fn mark_requests(entries: &mut [Entry], history: &History) {
+    for at in 0..entries.len() {
+        if entries[at].kind != EntryKind::Fault {
+            continue;
+        }
+        let node = entries[at].node;
+        let request = entries[..at].iter_mut().rfind(|entry| {
+            let is_request =
+                matches!(entry.kind, EntryKind::Receive(peer) if is_client(peer, history));
+            is_request && entry.node == node
+        });
+        if let Some(request) = request {
+            request.is_key = true;
+        }
+    }
+}
+
+/// Shortens each long row of changes of files that lies between two other entries. The row that leads
+/// up to a fault stays whole, because it shows which change was the last.
+fn fold_files(entries: Vec<Entry>) -> Vec<Entry> {
+    let has_messages = entries.iter().any(|entry| entry.kind.peer().is_some());
+    let is_same_row = |one: &Entry, next: &Entry| {
+        one.kind == EntryKind::File && next.kind == EntryKind::File && one.node == next.node
+    };
+    let mut folded = Vec::new();
+    let mut rows = entries.chunk_by(is_same_row).peekable();
+    while let Some(row) = rows.next() {
+        let stays_whole = rows.peek().is_none_or(|next| next[0].kind == EntryKind::Fault);
+        match row {
+            [first, .., last] if has_messages && !stays_whole && row.len() > FILE_ROW_MAX => {
+                let text = "further changes of files".to_owned();
+                folded.extend([first.clone(), Entry { text, ..row[1].clone() }, last.clone()]);
+            }
+            _ => folded.extend_from_slice(row),
+        }
+    }
+    folded
 }
 
 /// Moves the message that an overlap has held to the time at which its server got it. At the time
@@ -175,11 +241,15 @@ fn offset(at_ns: u64, origin_ns: u64) -> String {
     format!("{sign}{}", time(at_ns.abs_diff(origin_ns) as f64))
 }
 
-/// The entries next to the faults of a run, one line each, with "…" where some are left out.
+/// The entries next to the faults of a run and the calls that concern its finding, one line each,
+/// with "…" where some are left out. A call that did damage has a second line, which says so.
 pub fn as_text(record: &Record) -> Vec<String> {
     let entries = entries(record);
+    let has_overlap = record.faults.iter().any(|fault| fault.kind == OVERLAP);
+    let reach = if has_overlap { OVERLAP_CONTEXT } else { CONTEXT };
+    let is_shown = |at: usize| entries[at].is_key || is_near_fault(&entries, at, reach);
     let shown: Vec<Option<&Entry>> =
-        (0..entries.len()).map(|at| is_near_fault(&entries, at).then(|| &entries[at])).collect();
+        (0..entries.len()).map(|at| is_shown(at).then(|| &entries[at])).collect();
     let time_width = shown.iter().flatten().map(|entry| entry.when.width()).max().unwrap_or(0);
     let mut lines = Vec::new();
     let mut follows_gap = false;
@@ -192,12 +262,14 @@ pub fn as_text(record: &Record) -> Vec<String> {
             lines.push(format!("{:>time_width$}", "…"));
         }
         lines.push(format!("{:>time_width$}  {}", entry.when, line(entry)));
+        lines.extend(entry.damage.map(|damage| format!("{:time_width$}  ^ {damage}", "")));
     }
     lines
 }
 
-fn is_near_fault(entries: &[Entry], at: usize) -> bool {
-    let near = &entries[at.saturating_sub(CONTEXT)..entries.len().min(at + CONTEXT + 1)];
+/// `reach` is the number of entries after a fault that count as near.
+fn is_near_fault(entries: &[Entry], at: usize, reach: usize) -> bool {
+    let near = &entries[at.saturating_sub(reach)..entries.len().min(at + CONTEXT + 1)];
     near.iter().any(|entry| entry.kind == EntryKind::Fault)
 }
 

@@ -14,11 +14,13 @@
 //! | Which downtime and recovery time follow from these? | `availability` |
 //! | When were writes lost, and how did each client and node fare? | `tally` |
 //! | At which steps of real programs did the faults come? | `steps` |
+//! | Which calls does the sequence diagram of a fault show? | `diagram` |
 //! | Which faults did not start, and why? | `missed` |
 
 mod anomalies;
 mod availability;
 mod commits;
+mod diagram;
 mod downtime;
 mod evidence;
 mod load;
@@ -50,6 +52,7 @@ use aftermath_scenario::config::{Scenario, ServiceCase};
 use aftermath_scenario::service_setting;
 use anomalies::Checked;
 pub use anomalies::{finding, shorten, witness};
+pub use diagram::{show_point, shown_points};
 use downtime::Gaps;
 pub use downtime::longest;
 pub use evidence::ended;

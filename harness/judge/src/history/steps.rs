@@ -1,5 +1,6 @@
 //! Says at which steps of their programs the faults of a deterministic cluster came.
 
+use super::diagram::shown_points;
 use crate::steps::{Roles, Steps, is_idle};
 use aftermath_core::check::Operation;
 use aftermath_core::cluster::ClusterSpec;
@@ -8,15 +9,8 @@ use aftermath_core::hosts::{HostAt, HostFault};
 use aftermath_core::points::{Action, Point};
 use aftermath_core::sorting::sort_by_key;
 use aftermath_core::workload::{Recorded, WorkloadPlan};
-use aftermath_record::program_steps::{
-    PointAction, ProgramSteps, ShownPoint, StepFault, TimedCrash,
-};
+use aftermath_record::program_steps::{ProgramSteps, StepFault, TimedCrash};
 use aftermath_systems::protocol::Nanos;
-use std::collections::BTreeSet;
-
-/// A diagram has so many points of a node up to its fault, and so many after it.
-const SHOWN_BEFORE: usize = 8;
-const SHOWN_AFTER: usize = 16;
 
 /// A diagram has the points around at most this many faults, which are the last ones.
 const SHOWN_FAULTS: usize = 4;
@@ -59,20 +53,8 @@ pub fn describe(
     sort_by_key(&mut faults, |fault| fault.at_ns);
     sort_by_key(&mut triggers, |point| point.at_ns);
     let last_triggers = &triggers[triggers.len().saturating_sub(SHOWN_FAULTS)..];
-    let points = points_around(&recorded.points.list, last_triggers);
+    let points = shown_points(&recorded.points.list, last_triggers);
     ProgramSteps { faults, points, ..ProgramSteps::default() }
-}
-
-/// The points of a diagram: those that the node of each trigger passed just before and after it.
-fn points_around(points: &[Point], triggers: &[&Point]) -> Vec<ShownPoint> {
-    let mut shown = BTreeSet::new();
-    for trigger in triggers {
-        let end = points.partition_point(|other| other.at_ns <= trigger.at_ns);
-        let is_own = |index: &usize| points[*index].node == trigger.node;
-        shown.extend((0..end).rev().filter(is_own).take(SHOWN_BEFORE));
-        shown.extend((end..points.len()).filter(is_own).take(SHOWN_AFTER));
-    }
-    shown.into_iter().map(|index| show(&points[index])).collect()
 }
 
 /// What the fault with this number hit; empty if it was left out. The other nodes of its role
@@ -108,21 +90,6 @@ fn request_of(action: &Action) -> String {
         Action::Send(_) | Action::Receive(_) | Action::File(..) | Action::Log(_) => {
             action.to_string()
         }
-    }
-}
-
-fn show(point: &Point) -> ShownPoint {
-    let action = match point.action {
-        Action::Send(_) | Action::Answer(_) => PointAction::Send,
-        Action::Receive(_) | Action::Reply(..) => PointAction::Receive,
-        Action::File(..) | Action::Log(_) => PointAction::File,
-    };
-    ShownPoint {
-        at_ns: point.at_ns,
-        node: point.node.clone(),
-        action,
-        peer: point.peer.as_ref().map(|peer| peer.host.clone()),
-        text: point.action.to_string(),
     }
 }
 

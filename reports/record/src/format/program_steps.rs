@@ -90,6 +90,15 @@ pub struct ShownPoint {
     pub peer: Option<String>,
     /// Its name without the peer: "XACK orders", "reply to XACK orders" or "sync wal".
     pub text: String,
+    /// How often the node made the same change of a file again at once.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub repeats: u64,
+    /// The input or the row that the message is known to be about: "orders-3".
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub about: Option<String>,
+    /// What the call is known to have done wrong: "duplicated a row of charges".
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub damage: Option<String>,
 }
 
 /// What a node does at a point.

@@ -176,7 +176,16 @@ fn program_steps() -> ProgramSteps {
         manner: Some(text()),
     };
     let action = PointAction::Send;
-    let point = ShownPoint { at_ns: 1, node: text(), action, peer: Some(text()), text: text() };
+    let point = ShownPoint {
+        at_ns: 1,
+        node: text(),
+        action,
+        peer: Some(text()),
+        text: text(),
+        repeats: 1,
+        about: Some(text()),
+        damage: Some(text()),
+    };
     let faults = vec![PlannedFault { fault: text(), runs: 1 }];
     let step = PlannedStep { role: text(), name: text(), count: 1, faults };
     ProgramSteps {
