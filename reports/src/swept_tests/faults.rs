@@ -48,3 +48,23 @@ fn each_fault_has_its_sentence_and_its_lines_in_the_diagram() {
         assert_eq!(figures[0].flaws(), [""; 0]);
     }
 }
+
+#[test]
+fn a_call_that_did_damage_is_shown_and_marked_however_far_it_is_from_the_fault() {
+    let mut record = run("process-crash", None);
+    let points = &mut history(&mut record).steps.points;
+    points[1].peer = Some("c1".into());
+    points[1].text = "POST /orders".into();
+    let call = points.iter_mut().rfind(|point| point.text == "INSERT payments").unwrap();
+    call.about = Some("n = 7".into());
+    call.damage = Some("duplicated a row of <b>".into());
+    let text = sequence::as_text(&record).join("\n");
+    assert_says(&text, "worker1 ← c1: POST /orders …");
+    assert_says(
+        &text,
+        "… +580 ms worker1 → db1: INSERT payments (n = 7) ^ duplicated a row of <b>",
+    );
+    let figure = figures::figures(&report(&[record])).remove(0);
+    assert_eq!(figure.flaws(), [""; 0]);
+    assert_says(&figure.svg().unwrap(), "duplicated a row of &lt;b&gt;");
+}

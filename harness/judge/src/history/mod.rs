@@ -15,6 +15,7 @@
 //! | When were writes lost, and how did each client and node fare? | `tally` |
 //! | At which steps of real programs did the faults come? | `steps` |
 //! | Which calls does the sequence diagram of a fault show? | `diagram` |
+//! | Which acknowledgement of a worker came too early? | `early_ack` |
 //! | Which faults did not start, and why? | `missed` |
 
 mod anomalies;
@@ -22,6 +23,7 @@ mod availability;
 mod commits;
 mod diagram;
 mod downtime;
+mod early_ack;
 mod evidence;
 mod load;
 mod missed;
@@ -55,6 +57,7 @@ pub use anomalies::{finding, shorten, witness};
 pub use diagram::{show_point, shown_points};
 use downtime::Gaps;
 pub use downtime::longest;
+pub use early_ack::mark_early_acknowledgement;
 pub use evidence::ended;
 use load::Load;
 use std::hash::{Hash, Hasher};
@@ -104,6 +107,7 @@ fn judge(run: &HistoryRun, id: RunId, backend: Capabilities, custom: Option<Chec
     history.notes.extend(checked.notes);
     if history.count(kind::LOST) > Some(0) {
         mark_lost(&mut history, &load);
+        mark_early_acknowledgement(&mut history);
     }
     let count = |kind| history.count(kind).unwrap_or(0);
     let counts = Counts {

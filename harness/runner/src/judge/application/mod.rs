@@ -17,6 +17,7 @@
 //! | Does anything but the fault explain a difference? | `excuses` |
 //! | In which order are those asked? | `procedure`, with `comparison` |
 //! | What does a difference mean for the inputs? | `causes`, with `mentions` |
+//! | Which calls concern a lost or duplicated row? | `diagram` |
 //! | When were the rows of an output due, and when did they come? | `timing` |
 //! | What did one output show? | `output` |
 //! | What is missing for the run to hold? | `evidence` |
@@ -28,6 +29,7 @@ mod columns;
 mod comparison;
 mod copies;
 mod cost;
+mod diagram;
 mod differences;
 mod discovery;
 mod evidence;
@@ -160,6 +162,7 @@ pub fn record(judged: &ApplicationRun, id: RunId) -> Record {
         observed: Guarantee { settles, ..output::observed(&counts, &claimed) },
     };
     history.application = Some(section);
+    diagram::annotate(&mut history, application, recorded);
     let measured = Measurements {
         counts,
         faults,
