@@ -50,6 +50,15 @@ fn each_fault_has_its_sentence_and_its_lines_in_the_diagram() {
 }
 
 #[test]
+fn an_overlap_at_a_call_that_is_no_request_comes_after_it() {
+    let mut record = run("overlap", None);
+    let fault = &mut history(&mut record).steps.faults[0];
+    fault.step = "write wal".into();
+    fault.after = "writing wal".into();
+    assert_eq!(finding(&record).unwrap(), "held up after writing wal: value 7 lost");
+}
+
+#[test]
 fn a_call_that_did_damage_is_shown_and_marked_however_far_it_is_from_the_fault() {
     let mut record = run("process-crash", None);
     let points = &mut history(&mut record).steps.points;

@@ -249,10 +249,17 @@ fn place(fault: &StepFault) -> String {
         LOST_REPLY => format!("lost the reply to {point}"),
         LOST_REQUEST => format!("lost the request {point}"),
         ERROR_REPLY => format!("got an error reply to {point}"),
-        OVERLAP => format!("held up at {point}"),
+        // A message is held before its server sees it. Any other call has returned.
+        OVERLAP if is_at_send(fault) => format!("held up at {point}"),
+        OVERLAP => format!("held up after {point}"),
         other => format!("{} {}", verb(other), between(fault)),
     };
     place + &manner(fault)
+}
+
+/// Only a request has the same name in a sentence as in its step, unless its protocol is unknown.
+fn is_at_send(fault: &StepFault) -> bool {
+    fault.step.starts_with(&fault.after) || fault.after.starts_with("sending ")
 }
 
 /// How a fault was set, as the end of a clause: ", before its effect".
