@@ -147,7 +147,10 @@ impl<'a> StepGrid<'a> {
     /// One line for each finding in a cell, and one for each other ending.
     fn signs(&self, cell: &StepCell) -> Stack {
         let mut lines = Stack::new();
-        for (part, findings) in parts(cell).iter().zip(findings_of_marks(cell, &self.findings)) {
+        let mut parts: Vec<_> =
+            parts(cell).into_iter().zip(findings_of_marks(cell, &self.findings)).collect();
+        parts.sort_by_key(|(_, findings)| findings.first().copied().unwrap_or(usize::MAX));
+        for (part, findings) in parts {
             let sign = part.mark.sign;
             let mut texts: Vec<String> =
                 findings.iter().map(|at| format!("{sign}\u{a0}{}", words::number(*at))).collect();
