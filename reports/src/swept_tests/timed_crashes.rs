@@ -8,8 +8,7 @@ use aftermath_record::program_steps::{StepFault, TimedCrash};
 use aftermath_record::record::{Record, Status};
 use aftermath_record::words::step_run;
 
-const POINTER: &str =
-    "`aftermath sweep FILE --role worker --deterministic` crashes it after each step";
+const POINTER: &str = "`aftermath sweep orders.toml --case c --role worker --deterministic` crashes it after each step";
 
 /// One run for each letter, with a crash of a worker that has four steps. The letter names the step
 /// before the crash, and is a capital if the worker was idle.
@@ -17,6 +16,8 @@ fn runs(case: &str, crashes: &str) -> Vec<Record> {
     let mut records = Vec::new();
     for (seed, letter) in (0..).zip(crashes.chars()) {
         let mut record = ordinary(case, seed);
+        record.replay =
+            format!("aftermath replay orders.toml --case {case} --seed {seed} --deterministic");
         history(&mut record).steps.timed_crashes.push(TimedCrash {
             role: "worker".into(),
             after: Some(letter.to_lowercase().to_string()),

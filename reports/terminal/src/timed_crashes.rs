@@ -29,10 +29,19 @@ pub(crate) fn notes(row: &Row) -> Vec<String> {
             partly_tested(role, crashes)
         };
         // A sweep leaves servers out unless `--role` names them.
-        let command = format!("aftermath sweep FILE --role {role} --deterministic");
+        let command = format!("{} --role {role} --deterministic", sweep_of(&crashes.replay));
         notes.push(format!("{missed}; `{command}` crashes it after each step"));
     }
     notes
+}
+
+/// The command that sweeps the case of a replay command: "aftermath sweep orders.toml --case c".
+fn sweep_of(replay: &str) -> String {
+    let Some((program, arguments)) = replay.split_once(" replay ") else {
+        return "aftermath sweep".to_owned();
+    };
+    let case = arguments.rsplit_once(" --seed ").map_or(arguments, |(case, _)| case);
+    format!("{program} sweep {case}")
 }
 
 fn all_idle(role: &str, crashes: &RoleCrashes) -> String {

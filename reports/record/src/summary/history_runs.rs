@@ -116,7 +116,7 @@ impl HistoryRuns {
             self.application.get_or_insert_default().add(record, history, application);
         }
         for crash in &history.steps.timed_crashes {
-            self.timed_crashes.entry(crash.role.clone()).or_default().add(crash);
+            self.timed_crashes.entry(crash.role.clone()).or_default().add(crash, &record.replay);
         }
         self.has_step_faults |= !history.steps.faults.is_empty()
             || history.left_out.iter().any(|fault| fault.point.is_some());

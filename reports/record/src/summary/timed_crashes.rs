@@ -14,12 +14,18 @@ pub struct RoleCrashes {
     pub idle: u64,
     /// The most different steps that a node had made before its crash.
     pub steps: u64,
+    /// The replay command of one of those runs, which names their scenario file.
+    pub replay: String,
     /// The steps that came last before a crash.
     last_steps: BTreeSet<String>,
 }
 
 impl RoleCrashes {
-    pub(crate) fn add(&mut self, crash: &TimedCrash) {
+    pub(crate) fn add(&mut self, crash: &TimedCrash, replay: &str) {
+        // The least command is the same in any order of the records.
+        if self.crashes == 0 || replay < self.replay.as_str() {
+            replay.clone_into(&mut self.replay);
+        }
         self.crashes += 1;
         self.idle += u64::from(crash.was_idle);
         self.steps = self.steps.max(crash.steps);
