@@ -58,7 +58,7 @@ fn the_page_has_the_table_the_figures_and_the_links() {
             "broken, as expected</span>",
             "inconclusive</span>",
             ">Downtime after healing</th>",
-            "0 of 3 runs broken (&lt;\u{a0}64\u{a0}%)",
+            "0 of 3 runs broken (up to 64\u{a0}% may still break)",
             "Seed 2, the worst of 3 broken runs.",
             "href=\"runs/store/asynchronous/0/history.jsonl\"",
             "href=\"runs/store/wrong-port/2/n2.log\"",

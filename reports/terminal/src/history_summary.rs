@@ -130,7 +130,7 @@ pub fn is_broken_as_expected(row: &Row) -> bool {
     row.count(Status::Broken) > 0 && row.case_verdict == Some(Status::Held) && !row.lacks_runs
 }
 
-/// The verdict on a row: "5 of 5 broken, as expected", "0 of 5 runs broken (< 46 %)".
+/// The verdict on a row: "5 of 5 broken, as expected", "held in 5 of 5 runs".
 pub fn verdict(row: &Row) -> String {
     let Some(runs) = &row.history else { return String::new() };
     let broken = row.count(Status::Broken);
@@ -163,12 +163,18 @@ pub fn verdict(row: &Row) -> String {
     }
 }
 
-/// "0 of 5 runs broken (< 46 %)": the share of runs that may still break, with 95 % confidence.
+/// "0 of 5 runs broken (up to 46 % may still break)", where the bound has 95 % confidence.
 /// `None` unless the runs were real and held.
 pub fn confidence(row: &Row) -> Option<String> {
     let held = row.count(Status::Held);
     (row.is_real() && row.status == Status::Held && !row.is_unproven())
-        .then(|| format!("0 of {} broken (<\u{a0}{})", plural(held, "run"), most_broken(held)))
+        .then(|| {
+            format!(
+                "0 of {} broken (up to {} may still break)",
+                plural(held, "run"),
+                most_broken(held)
+            )
+        })
         .map(|text| text.replace(" %", "\u{a0}%"))
 }
 

@@ -19,7 +19,7 @@ pub struct Harm {
 
 impl Row {
     /// The numbers behind the outcome; none if everything arrived as without the fault. Of real
-    /// processes also "0 of 20 runs broken (< 14 %)".
+    /// processes also "0 of 20 runs broken (up to 14 % may still break)".
     pub fn harms(&self) -> Vec<Harm> {
         let kinds = [
             (Quantity::Lost, "lost", "fewer"),
@@ -38,7 +38,7 @@ impl Row {
             self.is_real() && held > 0 && self.count(Status::Broken) == 0 && !self.is_unproven();
         let kept = is_kept.then(|| {
             let most = most_broken(held);
-            let words = format!("of {} broken (< {most})", plural(held, "run"));
+            let words = format!("of {} broken (up to {most} may still break)", plural(held, "run"));
             Harm { number: "0".to_owned(), words, class: "same" }
         });
         let rejected = self.rejected_share().map(|number| Harm {
