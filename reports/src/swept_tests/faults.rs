@@ -33,7 +33,7 @@ fn each_fault_has_its_sentence_and_its_lines_in_the_diagram() {
             run("overlap", Some("while its copy went through")),
             "held up at INSERT payments while its copy went through",
             "reply to XACK orders 0 ms ✕ worker1 was held up while its copy went through +500 ms \
-             worker1 went on +500 ms worker1 → db1: INSERT payments",
+             worker1 → db1: INSERT payments, held until now",
         ),
         (
             run("process-stop", None),

@@ -188,7 +188,8 @@ fn delay_held_message(entries: &mut Vec<Entry>, fault: &StepFault, released_ns: 
     });
     if let Some(held) = held {
         let message = entries.remove(held);
-        entries.push(Entry { at_ns: released_ns.max(fault.at_ns), ..message });
+        let text = format!("{}, held until now", message.text);
+        entries.push(Entry { at_ns: released_ns.max(fault.at_ns), text, is_key: true, ..message });
     }
 }
 
@@ -202,11 +203,10 @@ fn injected_for<'a>(fault: &StepFault, record: &'a Record) -> Option<&'a Fault> 
 /// The end of a fault that lasts.
 fn healing(fault: &Fault) -> Option<Entry<'_>> {
     let text = match &*fault.kind {
-        LOST_REPLY | LOST_REQUEST | ERROR_REPLY => return None,
+        LOST_REPLY | LOST_REQUEST | ERROR_REPLY | OVERLAP => return None,
         "process-crash" | "process-stop" | "power-loss" | "machine-loss" => {
             "was restarted".to_owned()
         }
-        OVERLAP => "went on".to_owned(),
         "pause" => "resumed".to_owned(),
         other => format!("no longer had {other}"),
     };
