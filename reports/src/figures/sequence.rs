@@ -92,7 +92,8 @@ pub(crate) fn sequence(record: &Record) -> Option<Scene> {
         draw_entry(&mut scene, entry, &lanes, row_top);
         row_top += height(entry);
     }
-    let note = "Times count from the first fault. Distances are not to scale, and not all calls are shown.";
+    let note = "Times count from the first fault. Distances are not to scale, and not \
+        all calls are shown.";
     scene.text((EDGE, bottom + 20), note, SMALL, SOFT, Anchor::Start);
     scene.height = bottom + 32;
     Some(scene)

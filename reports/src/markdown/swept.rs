@@ -15,8 +15,8 @@ use aftermath_terminal::step_table::{self as words, PAIRS_TITLE};
 /// tried.
 const FINDINGS_MAX: usize = 20;
 
-/// The parts of the text about the swept cases of a scenario. The verdicts and findings of all cases
-/// come before the first table.
+/// The parts of the text about the swept cases of a scenario. The verdicts and findings of all
+/// cases come before the first table.
 pub(super) fn render(rows: &[Row]) -> Vec<String> {
     let cases = words::worst_first(rows);
     let mut parts = Vec::new();

@@ -22,7 +22,8 @@ fn each_fault_has_its_sentence_and_its_lines_in_the_diagram() {
         (
             run("lost-request", None),
             "lost the request INSERT payments",
-            "0 ms worker1 ✕ db1: INSERT payments 0 ms ✕ worker1 lost the request +10 ms worker1 exited",
+            "0 ms worker1 ✕ db1: INSERT payments 0 ms ✕ worker1 lost the request +10 ms \
+             worker1 exited",
         ),
         (
             run("error-reply", Some("before its effect")),

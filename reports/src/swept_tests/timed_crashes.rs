@@ -8,7 +8,8 @@ use aftermath_record::program_steps::{StepFault, TimedCrash};
 use aftermath_record::record::{Record, Status};
 use aftermath_record::words::step_run;
 
-const POINTER: &str = "`aftermath sweep orders.toml --case c --role worker --deterministic` crashes it after each step";
+const POINTER: &str = "`aftermath sweep orders.toml --case c --role worker --deterministic` \
+    crashes it after each step";
 
 /// One run for each letter, with a crash of a worker that has four steps. The letter names the step
 /// before the crash, and is a capital if the worker was idle.

@@ -30,8 +30,8 @@ pub struct Entry<'a> {
     pub text: String,
     /// What the call is known to have done wrong.
     pub damage: Option<&'a str>,
-    /// Whether the call is known to concern an input or a row of the finding, or is the last request
-    /// of a client before a fault.
+    /// Whether the call is known to concern an input or a row of the finding, or is the last
+    /// request of a client before a fault.
     is_key: bool,
     at_ns: u64,
 }
@@ -157,8 +157,8 @@ fn mark_requests(entries: &mut [Entry], history: &History) {
     }
 }
 
-/// Shortens each long row of changes of files that lies between two other entries. The row that leads
-/// up to a fault stays whole, because it shows which change was the last.
+/// Shortens each long row of changes of files that lies between two other entries. The row that
+/// leads up to a fault stays whole, because it shows which change was the last.
 fn fold_files(entries: Vec<Entry>) -> Vec<Entry> {
     let has_messages = entries.iter().any(|entry| entry.kind.peer().is_some());
     let is_same_row = |one: &Entry, next: &Entry| {

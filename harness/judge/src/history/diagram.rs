@@ -1,8 +1,8 @@
 //! Chooses the points that the sequence diagram of a fault shows.
 //!
-//! The diagram must reach back to the request that the node was handling, and forward to the calls of
-//! its recovery. A database can change files dozens of times in between, so the limits count messages
-//! first, and a row of equal changes is one point.
+//! The diagram must reach back to the request that the node was handling, and forward to the calls
+//! of its recovery. A database can change files dozens of times in between, so the limits count
+//! messages first, and a row of equal changes is one point.
 
 use crate::steps::WAIT_NS;
 use aftermath_core::points::{Action, Content, Point, Side};

@@ -4,13 +4,14 @@
 //! calls between an early acknowledgement and the write. Runs are grouped in two steps, and only if
 //! they have the same effects on the same outputs, with the same cause.
 //!
-//! 1. The runs with one kind of fault at neighbouring positions form a window. A position in between
-//!    at which the program held keeps two windows apart.
-//! 2. A window joins a finding if it lies within the first window of that finding. Faults come in the
-//!    order of their columns, so that first window is usually one of crashes.
+//! 1. The runs with one kind of fault at neighbouring positions form a window. A position in
+//!    between at which the program held keeps two windows apart.
+//! 2. A window joins a finding if it lies within the first window of that finding. Faults come in
+//!    the order of their columns, so that first window is usually one of crashes.
 //!
-//! A window that reaches further stays a finding of its own. If a power loss also loses rows where a
-//! crash does not, then a sync is missing, whatever else is wrong. In doubt, a bug is reported twice.
+//! A window that reaches further stays a finding of its own. If a power loss also loses rows where
+//! a crash does not, then a sync is missing, whatever else is wrong. In doubt, a bug is reported
+//! twice.
 
 use super::step_table::{StepOutcome, StepRow, StepTable, column_rank, columns};
 use crate::format::record::Status;

@@ -1,8 +1,8 @@
 //! How far a program had come when a fault hit it.
 //!
-//! The name of a step does not say that. A shop writes `shop.db-wal` after it has answered an order,
-//! and again after it has charged it, and a crash reveals another bug in each place. So a position
-//! also has the last message that the node had sent.
+//! The name of a step does not say that. A shop writes `shop.db-wal` after it has answered an
+//! order, and again after it has charged it, and a crash reveals another bug in each place. So a
+//! position also has the last message that the node had sent.
 
 use crate::format::program_steps::{PointAction, ProgramSteps};
 use crate::words::step_run::{ERROR_REPLY, LOST_REQUEST};

@@ -187,7 +187,8 @@ impl<'a> StepCell<'a> {
 }
 
 impl StepOutcome {
-    /// Whether another outcome has the same ending and the same kinds of effect on the same outputs.
+    /// Whether another outcome has the same ending and the same kinds of effect on the same
+    /// outputs.
     pub fn is_like(&self, other: &StepOutcome) -> bool {
         let own = self.effects.iter().map(|effect| (&effect.kind, &effect.output));
         let others = other.effects.iter().map(|effect| (&effect.kind, &effect.output));

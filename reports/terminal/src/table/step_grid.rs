@@ -1,7 +1,7 @@
 //! Fits a table of steps into the terminal.
 //!
-//! A few faults leave room for words in the cells. With seven, each cell would wrap over many lines,
-//! so it has only its sign and the number of its finding, which stands above the table.
+//! A few faults leave room for words in the cells. With seven, each cell would wrap over many
+//! lines, so it has only its sign and the number of its finding, which stands above the table.
 
 use super::text::shortened;
 use crate::grid::{Cell, Column, GAP, Stack, clean, layout_as_matrix, wrap};

@@ -56,8 +56,8 @@ fn only_message(application: &Application, fits: impl Fn(&Message) -> bool) -> O
     numbers.next().filter(|_| numbers.next().is_none())
 }
 
-/// The index of the point at which a node acknowledged a message. It is unknown if the node answered
-/// other kinds of request at that instant.
+/// The index of the point at which a node acknowledged a message. It is unknown if the node
+/// answered other kinds of request at that instant.
 fn answer_to(application: &Application, recorded: &Recorded, number: usize) -> Option<usize> {
     let points = &recorded.points.list;
     let noted_ns = recorded.application.sent.get(number)?.acknowledged_ns?;
@@ -74,7 +74,8 @@ fn answer_to(application: &Application, recorded: &Recorded, number: usize) -> O
     answers.iter().all(|at| points[*at].name() == points[last].name()).then_some(last)
 }
 
-/// The index of the request that an answer belongs to. It is unknown if the client had another open.
+/// The index of the request that an answer belongs to. It is unknown if the client had another
+/// open.
 fn request_of(points: &[Point], answer: usize) -> Option<usize> {
     let Point { node, action: Action::Answer(name), peer: Some(client), .. } = &points[answer]
     else {
@@ -89,8 +90,8 @@ fn request_of(points: &[Point], answer: usize) -> Option<usize> {
     (!earlier.next().is_some_and(is_request)).then_some(request)
 }
 
-/// Why the answer to a request came too early for an input that was then lost; `None` if the node may
-/// have stored the input first. `handling` goes from the request to the answer.
+/// Why the answer to a request came too early for an input that was then lost; `None` if the node
+/// may have stored the input first. `handling` goes from the request to the answer.
 fn haste(handling: &[Point], fault: &StepFault) -> Option<String> {
     let [_, between @ .., answer] = handling else { return None };
     if fault.node != answer.node || fault.target.is_some() || fault.at_ns < answer.at_ns {
