@@ -1,80 +1,96 @@
-"""Sweeps generated shops, and compares each verdict with what their model has worked out.
+"""Sweeps generated programs, and compares each verdict with what their model has worked out.
 
-    check.py PROGRAM OUT FIRST..END
+    check.py PROGRAM OUT FIRST..END [KIND...]
 
-An even seed gives a correct shop. An odd seed gives one that differs from a correct one in a single
-choice, and is buggy. The check fails on any wrong verdict, and if over a tenth are inconclusive.
+The kinds of programs take turns, two seeds each. An even seed gives a correct program. An odd seed
+gives one that differs from a correct one in a single choice, and is buggy. The verdict of each
+fault is compared by itself, so one fault that finds a bug cannot cover for another that misses it.
+
+The check fails on any wrong verdict, and if over a tenth of the programs are inconclusive.
 """
 
+import json
 import math
 import random
+import shutil
 import subprocess
 import sys
-from collections import Counter
+from collections import Counter, defaultdict
 from pathlib import Path
 
-import model
-import program
-from design import CHOICES, Design, draw, neighbours
+import crashes
+from case import Case
+
+KINDS = {"crashes": crashes.generate}
 
 VERDICTS = {0: "held", 1: "broken", 3: "inconclusive"}
 
-# Not every choice can make a bug in every kind of shop, so another is tried after so many designs.
-DESIGNS_PER_CHOICE = 20
+# A program's result is the first of these that one of its faults has.
+RESULTS = ["error", "false alarm", "false pass", "not tried", "inconclusive", "right"]
 
 
-def correct_design(chance: random.Random) -> Design:
-    dedupe = chance.choice(CHOICES["dedupe"])
-    while model.bug(design := draw(chance, dedupe)):
-        pass
-    return design
+def sweep(aftermath: str, case: Case) -> int:
+    """Returns the exit code. The output goes into the program's folder."""
+    folder = case.scenario.parent
+    shutil.rmtree(folder / "aftermath-out", ignore_errors=True)
+    command = [aftermath, "sweep", case.scenario.name, "--faults", ",".join(case.bugs)]
+    with (folder / "output.txt").open("w") as output:
+        ran = subprocess.run(
+            [*command, *case.options], cwd=folder, stdout=output, stderr=output, check=False
+        )
+    return ran.returncode
 
 
-def buggy_design(chance: random.Random) -> Design:
-    """Each choice is equally likely to be the wrong one, so the plainest bug crowds out no other."""
-    while True:
-        choice = chance.choice(sorted(CHOICES))
-        for _ in range(DESIGNS_PER_CHOICE):
-            if buggy := list(filter(model.bug, neighbours(correct_design(chance), choice))):
-                return chance.choice(buggy)
+def statuses_by_fault(records: Path) -> dict[str, set[str]]:
+    """The statuses of a sweep's runs. The run without faults is left out."""
+    statuses = defaultdict(set)
+    for line in records.read_text().splitlines():
+        record = json.loads(line)
+        for trial in record["history"].get("steps", {}).get("trial", []):
+            statuses[trial["fault"]].add(record["status"])
+    return statuses
 
 
-def steps_of(design: Design) -> list[str]:
-    """A crash after each of these comes between any two lasting effects of the shop or its worker."""
-    of_worker = ["BLMOVE", "LREM"] if design.worker_acks_last else ["BLPOP"]
-    return ["sync", "POST"] + ["RPUSH", *of_worker] * ("ship" in design.parts)
+def compare(statuses: set[str], is_buggy: bool) -> str:
+    """The result of one fault, whose runs had these statuses."""
+    if not statuses:
+        return "not tried"
+    if "broken" in statuses:
+        return "right" if is_buggy else "false alarm"
+    if statuses == {"held"}:
+        return "false pass" if is_buggy else "right"
+    return "inconclusive"
 
 
-def sweep(aftermath: str, scenario: Path, steps: list[str]) -> str:
-    command = [aftermath, "sweep", scenario.name, "--faults", "process-crash", "--every-point"]
-    command += [f"--step={step}" for step in steps]
-    with scenario.with_name("output.txt").open("w") as output:
-        ran = subprocess.run(command, cwd=scenario.parent, stdout=output, stderr=output, check=False)
-    return VERDICTS.get(ran.returncode, f"exit code {ran.returncode}")
+def judge(aftermath: str, case: Case) -> dict[str, str]:
+    """Sweeps a program. Returns the results of its faults, and that of the sweep as a whole."""
+    verdict = VERDICTS.get(sweep(aftermath, case))
+    if verdict is None:
+        return {"exit code": "error"}
+    statuses = statuses_by_fault(case.scenario.with_name("aftermath-out") / "records.jsonl")
+    results = {fault: compare(statuses[fault], bool(rule)) for fault, rule in case.bugs.items()}
+    return results | {"exit code": compare({verdict}, any(case.bugs.values()))}
 
 
-def judge(aftermath: str, seed: int, folder: Path) -> str:
-    """Sweeps the shop of a seed, and returns whether its verdict was right."""
-    chance = random.Random(seed)
-    design = buggy_design(chance) if seed % 2 else correct_design(chance)
-    # A shop that deduplicates promises one order for each request. If a mere repetition breaks that
-    # promise, its scenario must say so; otherwise it may.
-    must_say = design.dedupe != "none" and not model.ignores_repeated_requests(design)
-    is_end_to_end = must_say or (design.dedupe != "none" and chance.random() < 0.25)
-    scenario = program.write(design, is_end_to_end, chance, folder)
-    verdict = sweep(aftermath, scenario, steps_of(design))
-    rule = model.bug(design)
-    if verdict == ("broken" if rule else "held"):
-        return "right"
-    result = {"held": "false pass", "broken": "false alarm"}.get(verdict, verdict)
-    truth = f'a crash breaks "{rule}"' if rule else "it is correct"
-    print(f"seed {seed}: {result}; {truth}; see {folder}", flush=True)
-    return result
+def report(title: str, case: Case, results: dict[str, str]) -> str:
+    """Prints a line for a program, and one for each of its faults. Returns the program's result."""
+    worst = min(results.values(), key=RESULTS.index)
+    where = "" if worst == "right" else f"; see {case.scenario.parent}"
+    print(f"{title}: {worst}{where}")
+    for fault, rule in case.bugs.items():
+        truth = f'breaks "{rule}"' if rule else "breaks nothing"
+        print(f"    {fault} {truth}: {results.get(fault, 'error')}", flush=True)
+    return worst
 
 
-def main(aftermath: str, out: str, seeds: str) -> int:
+def main(aftermath: str, out: str, seeds: str, *kinds: str) -> int:
     first, end = map(int, seeds.split(".."))
-    results = Counter(judge(aftermath, seed, Path(out) / str(seed)) for seed in range(first, end))
+    kinds = kinds or tuple(KINDS)
+    results: Counter[str] = Counter()
+    for seed in range(first, end):
+        kind = kinds[seed // 2 % len(kinds)]
+        case = KINDS[kind](random.Random(seed), seed % 2 == 1, Path(out) / f"{kind}-{seed}")
+        results[report(f"seed {seed}, {kind}", case, judge(aftermath, case))] += 1
     counts = ", ".join(f"{count} {result}" for result, count in results.most_common())
     print(f"{end - first} generated programs: {counts}")
     has_wrong = bool(results.keys() - {"right", "inconclusive"})

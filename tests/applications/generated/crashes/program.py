@@ -2,11 +2,11 @@
 
 import json
 import random
-import shutil
 import textwrap
 from pathlib import Path
 
-from design import ITEMS, ORDERS, Design
+from case import copy_runtime
+from crashes.design import ITEMS, ORDERS, Design
 
 SCHEMA = """
 create table if not exists orders (
@@ -195,8 +195,7 @@ def scenario(design: Design, is_end_to_end: bool, chance: random.Random) -> str:
 
 def write(design: Design, is_end_to_end: bool, chance: random.Random, folder: Path) -> Path:
     """Writes all files into a folder, and returns the path of the scenario."""
-    folder.mkdir(parents=True, exist_ok=True)
-    shutil.copy(Path(__file__).with_name("runtime.py"), folder)
+    copy_runtime(folder, "runtime.py")
     (folder / "shop.py").write_text(shop(design))
     if "ship" in design.parts:
         (folder / "worker.py").write_text(worker(design))

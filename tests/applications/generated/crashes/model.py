@@ -9,7 +9,7 @@ import copy
 import itertools
 from collections import Counter
 
-from design import ITEMS, ORDERS, Design
+from crashes.design import ITEMS, ORDERS, Design
 
 # A client gives up after so many attempts.
 ATTEMPTS = 3
