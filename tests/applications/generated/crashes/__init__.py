@@ -4,6 +4,7 @@ import random
 from pathlib import Path
 
 from case import Case
+
 from crashes import model, program
 from crashes.design import CHOICES, Design, draw, neighbours
 

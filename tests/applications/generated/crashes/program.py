@@ -6,6 +6,7 @@ import textwrap
 from pathlib import Path
 
 from case import copy_runtime
+
 from crashes.design import ITEMS, ORDERS, Design
 
 SCHEMA = """
