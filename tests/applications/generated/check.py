@@ -19,9 +19,17 @@ from collections import Counter, defaultdict
 from pathlib import Path
 
 import crashes
+import errors
+import races
+import stops
 from case import Case
 
-KINDS = {"crashes": crashes.generate}
+KINDS = {
+    "races": races.generate,
+    "errors": errors.generate,
+    "stops": stops.generate,
+    "crashes": crashes.generate,
+}
 
 VERDICTS = {0: "held", 1: "broken", 3: "inconclusive"}
 
