@@ -14,7 +14,7 @@ import json, os, select, signal, socket, sys, time
 from sqlite_database import Database
 from wire import answer_bytes, body_of, call, redis
 {supervisor}
-db = Database("create table if not exists jobs (ref{unique}, amount, done_at)")
+db = Database("create table if not exists done (ref{unique}, amount, done_at)")
 is_stopping = is_sleeping = False
 wake_up, alarm = socket.socketpair()
 {source}
@@ -37,7 +37,7 @@ def charge(job):
 
 
 def store(job):
-    db.change("insert or ignore into jobs values (?, ?, ?)", [job["id"], job["amount"], time.time()])
+    db.change("insert or ignore into done values (?, ?, ?)", [job["id"], job["amount"], time.time()])
 
 
 def do_effects(job):
@@ -170,7 +170,7 @@ def scenario(design: Design, chance: random.Random) -> str:
     # A job that is done again comes after the stop, the restart and its own sleep.
     tables: dict[str, dict] = {"": {"about": str(design), "drain_within": f"{design.wait + 10}s"}}
     outputs: dict[str, dict] = {
-        "jobs": {"sqlite": "app.db", "on": "worker", "sql": "select * from jobs"}
+        "done": {"sqlite": "app.db", "on": "worker", "sql": "select * from done"}
     }
     if design.bank != "none":
         tables["[servers.bank]"] = {"use": "http", "idempotency_header": "Idempotency-Key"}
