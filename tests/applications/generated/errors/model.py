@@ -38,7 +38,7 @@ class GivenUp(Exception):
 
 
 class World:
-    """One order, for which the first call of the step `failing` fails."""
+    """One order, for which the first charge, notice or answer fails, as `failing` says."""
 
     def __init__(self, design: Design, failing: str, failure: Failure | None):
         self.design = design
@@ -56,7 +56,8 @@ class World:
         for _ in range(ATTEMPTS):
             with contextlib.suppress(Interrupted):
                 self.handle()
-                return
+                if not self.failures.pop("answer", None):
+                    return
 
     def handle(self) -> None:
         if self.design.caller == "worker":
@@ -148,6 +149,9 @@ def worlds(design: Design, fault: str) -> Iterator[World]:
         # Only a stand-in answers with an error, and Redis is a real server.
         if design.notice == "mail" or failure.status is None:
             yield World(design, "notice", failure)
+        # The shop's own answer is a reply too. If it is lost, the client sends the order again.
+        if fault == "lost-reply":
+            yield World(design, "answer", failure)
 
 
 @functools.cache
