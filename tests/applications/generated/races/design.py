@@ -41,7 +41,7 @@ CHOICES: dict[str, list[Any]] = {
     # How a copy is recognised: by its entry, which is looked up under the lock or before it, or by
     # inserting its id into a table with a unique constraint.
     "dedupe": ["none", "check", "early check", "claim"],
-    # A call to a third party, between the read and the write or after the lock is released. A quote
+    # A call to a third party, after the first access to the thing or after all writes. A quote
     # only takes time, and a charge is an output.
     "call": ["none", "quote between", "charge between", "charge after"],
     # A slow bank takes 200 ms to reply. Meanwhile it refuses the same key, unless it is lenient.
@@ -78,10 +78,9 @@ class Design:
             return self.is_numbered
         if self.guard == "version":
             return self.task in ("wallet", "stock")
-        if self.guard == "atomic":
+        if self.guard == "atomic" and self.is_numbered:
             # In PostgreSQL, an INSERT with a subquery is not atomic. One statement has no "between".
-            is_atomic = self.database == "sqlite" or not self.is_numbered
-            return is_atomic and not self.call.endswith("between")
+            return self.database == "sqlite" and not self.call.endswith("between")
         if self.server == "asyncio" and self.guard in ("file lock", *TRANSACTIONS):
             # A request that waits for such a lock would block the one that holds it.
             return not self.call.endswith("between")
@@ -107,8 +106,8 @@ class Design:
         dedupe = {"check": ["check"], "claim": ["claim"]}.get(self.dedupe, [])
         between = {"quote between": ["quote"], "charge between": ["charge"]}.get(self.call, [])
         if self.guard == "atomic":
-            first = []
-            second = ["record"] if self.is_numbered else ["update", "record"]
+            first = [] if self.is_numbered else ["update"]
+            second = ["record"]
         elif self.task == "profile":
             first = ["update"]
             second = ["sign", "record"]
