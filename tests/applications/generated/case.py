@@ -34,6 +34,12 @@ def toml(tables: Mapping[str, Mapping[str, object]]) -> str:
     return "\n".join(lines).strip() + "\n"
 
 
+def output_tables(outputs: Mapping[str, dict]) -> dict[str, dict]:
+    """The tables of these outputs. They are read only once a second, because most of a sweep's
+    cost would otherwise be the reads during its long waits."""
+    return {f"[outputs.{name}]": keys | {"every": "1s"} for name, keys in outputs.items()}
+
+
 def node(role: str) -> dict[str, str]:
     """The node that runs the program `ROLE.py`."""
     return {"role": role, "start": f'exec /usr/bin/python3 -B "$HERE/{role}.py"'}

@@ -4,7 +4,7 @@ import random
 import textwrap
 from pathlib import Path
 
-from case import copy_runtime, node, toml
+from case import copy_runtime, node, output_tables, toml
 
 from errors.design import Design
 
@@ -197,10 +197,9 @@ def scenario(design: Design, chance: random.Random) -> str:
         outputs["notices"] = NOTICE_OUTPUTS[design.notice]
     # The shop promises one charge for each order. If a mere repetition of a request can break that
     # promise, its scenario must say so; otherwise it may.
-    is_end_to_end = design.skips == "none" or chance.random() < 0.25
-    for name, keys in outputs.items():
-        tables[f"[outputs.{name}]"] = keys | ({"end_to_end": True} if is_end_to_end else {})
-    return toml(tables)
+    if design.skips == "none" or chance.random() < 0.25:
+        outputs = {name: keys | {"end_to_end": True} for name, keys in outputs.items()}
+    return toml(tables | output_tables(outputs))
 
 
 def write(design: Design, chance: random.Random, folder: Path) -> Path:

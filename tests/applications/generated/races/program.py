@@ -5,7 +5,7 @@ import re
 import textwrap
 from pathlib import Path
 
-from case import copy_runtime, node, toml
+from case import copy_runtime, node, output_tables, toml
 
 from races.design import FIRST_VALUE, TRY_LOCKS, Design
 
@@ -194,16 +194,16 @@ def scenario(design: Design, chance: random.Random) -> str:
         "values.amount": [given.amount for given in design.inputs],
     }
     columns = chance.choice(["*", "ref, name, amount, number"])
-    tables["[outputs.entries]"] = place | {"sql": f"select {columns} from entries"}
+    outputs: dict[str, dict] = {"entries": {**place, "sql": f"select {columns} from entries"}}
     if design.dedupe != "none" and chance.random() < 0.5:
-        tables["[outputs.entries]"]["key"] = ["ref"]
+        outputs["entries"]["key"] = ["ref"]
     if not design.is_numbered:
-        tables["[outputs.things]"] = place | {"sql": "select * from things"}
+        outputs["things"] = place | {"sql": "select * from things"}
         if chance.random() < 0.5:
-            tables["[outputs.things]"]["key"] = ["name"]
+            outputs["things"]["key"] = ["name"]
     if design.charges:
-        tables["[outputs.charges]"] = {"calls": "POST /charges", "on": "bank"}
-    return toml(tables)
+        outputs["charges"] = {"calls": "POST /charges", "on": "bank"}
+    return toml(tables | output_tables(outputs))
 
 
 def write(design: Design, chance: random.Random, folder: Path) -> Path:

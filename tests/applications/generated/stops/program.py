@@ -4,7 +4,7 @@ import random
 import textwrap
 from pathlib import Path
 
-from case import copy_runtime, node, toml
+from case import copy_runtime, node, output_tables, toml
 
 from stops.design import Design
 
@@ -184,13 +184,12 @@ def scenario(design: Design, chance: random.Random) -> str:
     load = {"count": 3, "every": f"{design.wait * 1000 + 300}ms", "values.amount": [5, 70, 900]}
     tables["[inputs.orders]"] = destination | load
     # The worker promises to do each job once, also if a client has to send it again.
-    for name, keys in outputs.items():
+    for keys in outputs.values():
         if design.source == "http":
             keys["end_to_end"] = True
         if chance.random() < 0.5:
             keys["key"] = ["ref"]
-        tables[f"[outputs.{name}]"] = keys
-    return toml(tables)
+    return toml(tables | output_tables(outputs))
 
 
 def write(design: Design, chance: random.Random, folder: Path) -> Path:
