@@ -38,6 +38,7 @@ use aftermath_record::program_steps::{ProgramSteps, StepFault};
 use aftermath_record::record::{Record, Status};
 use aftermath_runner::explore::cluster_search::aimed_cluster;
 use aftermath_runner::explore::real_runs::RealRuns;
+use aftermath_runner::judge::history::shown_points;
 use aftermath_runner::judge::record::RunId;
 use aftermath_runner::plan::settled_service;
 use aftermath_runner::plan::swarm::hosts::host;
@@ -237,6 +238,11 @@ impl<'a> ClusterSweep<'a> {
                 history.notes.push(LATE_RECOVERY.to_string());
             }
             describe(&mut history.steps, trials, &secrets);
+            if let [Trial { form: Form::InWait(at_ns), point, .. }] = trials {
+                let list = &run.points.list;
+                let last = list.iter().rfind(|it| it.node == point.node && it.at_ns <= *at_ns);
+                history.steps.points = shown_points(list, last.as_slice());
+            }
             history.steps.second_runs = tried.seconds.len() as u64;
         }
         mask_record(&secrets, &mut tried.record);
