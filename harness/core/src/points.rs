@@ -39,6 +39,9 @@ pub struct Points {
     /// The log lines during the load, in their order. A run has them only if it observes its
     /// points, or if a fault waits for a log line.
     pub log_lines: Vec<Point>,
+    /// The attempts of an application to lock a file during the load, in their order. They change
+    /// nothing, and matter only as places to hold an input up.
+    pub locks: Vec<Point>,
     /// The indices of the sends of servers that their clients did not read during the load.
     pub unread: BTreeSet<usize>,
     /// Whether the load had more points than a run keeps.
@@ -150,6 +153,8 @@ pub enum FileChange {
     Rename,
     Remove,
     Sync,
+    /// It is about to lock a file for writing. Unlike all others, this point comes before its call.
+    Lock,
 }
 
 impl Point {
@@ -227,6 +232,7 @@ impl FileChange {
             FileChange::Rename => "rename",
             FileChange::Remove => "remove",
             FileChange::Sync => "sync",
+            FileChange::Lock => "lock",
         }
     }
 
@@ -238,6 +244,7 @@ impl FileChange {
             FileChange::Rename => "renaming",
             FileChange::Remove => "removing",
             FileChange::Sync => "syncing",
+            FileChange::Lock => "locking",
         }
     }
 }

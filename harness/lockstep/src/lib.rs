@@ -17,7 +17,7 @@
 //! | `hand_over` | stopping a run for good, so that a debugger can attach |
 //! | `file`, `socket`, `stream`, `watchers`, `procfs`, `socket_list` | what a descriptor stands for |
 //! | `filter`, `calls/` | which calls stop, and their answers |
-//! | `points`, `tap` | what programs send, receive and do to files; halting them there |
+//! | `points`, `tap`, `locks` | what programs send, receive and do to files; halting them there |
 //! | `delay`, `stalls`, `stalling` | delaying one thread or one message |
 //! | `preemption` | drawing the calls at which threads are stalled |
 //! | `footprint` | which files the programs use |
@@ -37,6 +37,7 @@ mod file;
 mod filter;
 mod footprint;
 mod hand_over;
+mod locks;
 mod memory;
 mod notes;
 mod pace;

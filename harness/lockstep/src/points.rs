@@ -6,6 +6,7 @@
 
 use crate::call::{Call, Outcome};
 use crate::file::{Inode, Kind};
+use crate::locks;
 use crate::signals;
 use crate::socket::Socket;
 use crate::supervisor::{Event, Reaction};
@@ -34,6 +35,25 @@ impl World {
         let number = self.serial();
         let tap = self.supervisor.watches_points().then(|| Tap::new(number, side, &self.traffic));
         Socket::new(ip, tap)
+    }
+
+    /// Reports the first attempt at a call that locks a file for writing. Returns whether it was one.
+    pub fn before_call(&mut self, call: &Call) -> bool {
+        if !matches!(call.number, SYS_fcntl | SYS_flock)
+            || !self.supervisor.watches_points()
+            || self.threads[&call.thread].is_blocked
+            || self.processes[&call.process].origin != Origin::Program
+        {
+            return false;
+        }
+        let Some((host, range)) = call.host.zip(locks::exclusive_range(call)) else { return false };
+        let Some(locked) = path_of(call, call.int(0)) else { return false };
+        let path = locks::guarded_file(&locked.to_string_lossy(), range).map(PathBuf::from);
+        let is_point = path.is_some();
+        if is_point {
+            self.report(host, Event::File { change: FileChange::Lock, path });
+        }
+        is_point
     }
 
     /// Reports what an attempt at a call has done. Returns the outcome that the thread gets, which

@@ -56,9 +56,12 @@ impl World {
         true
     }
 
-    /// Draws whether a thread is stalled before the first attempt at a call. If so, the call must
+    /// Decides whether a thread is stalled before the first attempt at a call. If so, the call must
     /// count as blocked, and is attempted when the stall is over.
     pub fn stalls_before(&mut self, call: &Call) -> bool {
+        if self.before_call(call) && self.carry_out_delays(call) {
+            return true;
+        }
         !self.stalls.preemptions.is_empty()
             && !self.threads[&call.thread].is_blocked
             && self.preempt(call, Moment::Before)
@@ -67,15 +70,7 @@ impl World {
     /// Stalls the thread of a call that was just attempted, or delays its message, if a fault wants
     /// that.
     pub fn delay_after(&mut self, call: &Call, outcome: &Outcome) {
-        for delay in self.supervisor.take_delays() {
-            match delay {
-                Delay::Thread { fault, for_ns } => self.stall(fault, call.thread, for_ns),
-                Delay::Message { message, by_ns } => self.network.delay(message, by_ns),
-                Delay::Later => {}
-            }
-            // No host is halted for such a fault, but its start must be reported all the same.
-            self.awaiting_halt.wake_all();
-        }
+        self.carry_out_delays(call);
         let Outcome::Done(result) = *outcome else { return };
         let now_ns = self.time.now;
         self.thread(call.thread).last_call_ns = now_ns;
@@ -85,6 +80,25 @@ impl World {
         if !self.stalls.preemptions.is_empty() {
             self.preempt(call, Moment::After(Ending::of(call, result)));
         }
+    }
+
+    /// Does what the supervisor wants for the points that it has just been shown. Returns whether the
+    /// thread of the call is stalled.
+    fn carry_out_delays(&mut self, call: &Call) -> bool {
+        let mut is_stalled = false;
+        for delay in self.supervisor.take_delays() {
+            match delay {
+                Delay::Thread { fault, for_ns } => {
+                    self.stall(fault, call.thread, for_ns);
+                    is_stalled = true;
+                }
+                Delay::Message { message, by_ns } => self.network.delay(message, by_ns),
+                Delay::Later => {}
+            }
+            // No host is halted for such a fault, but its start must be reported all the same.
+            self.awaiting_halt.wake_all();
+        }
+        is_stalled
     }
 
     fn stall(&mut self, fault: usize, thread: Tracee, for_ns: Option<i64>) {

@@ -1,6 +1,6 @@
 //! Requests that overlap, in threads, in several processes and in an event loop.
 
-use super::project::Project;
+use super::project::{Project, findings};
 use aftermath_record::record::{Record, Status};
 use std::collections::BTreeSet;
 
@@ -61,6 +61,15 @@ fn two_accepted_bookings_are_broken_although_the_rows_are_those_of_one() {
     let record = project.run_once();
     assert_eq!(record.status, Status::Broken, "{:?}", record.reasons);
     assert!(record.reasons[0].contains("buyers-1 and buyers-2 were both accepted"));
+}
+
+/// After its first write, a request has the lock, and the other one waits before it has read.
+#[test]
+#[ignore = "gate"]
+fn a_request_is_also_held_up_before_it_takes_the_lock_of_sqlite() {
+    let project = project("processes", "counts visits", "");
+    project.aftermath(&["sweep", "app.toml", "--faults", "overlap", "--step", "lock"]).exits(1);
+    assert!(findings(&project.records()).contains("lock app.db: wrong sales"));
 }
 
 mod wide {

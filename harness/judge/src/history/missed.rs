@@ -83,7 +83,9 @@ type PointsByStep<'a> = BTreeMap<String, Vec<&'a Point>>;
 
 fn points_by_step<'a>(recorded: &'a Recorded, roles: &Roles) -> PointsByStep<'a> {
     let mut steps = PointsByStep::new();
-    for point in recorded.points.list.iter().chain(&recorded.points.log_lines) {
+    for point in
+        recorded.points.list.iter().chain(&recorded.points.log_lines).chain(&recorded.points.locks)
+    {
         steps.entry(point.name()).or_default().push(point);
         if let Some(peer) = &point.peer {
             steps.entry(point.action.name(Some(roles.role(&peer.host)))).or_default().push(point);

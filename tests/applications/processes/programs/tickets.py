@@ -4,6 +4,7 @@
 |---|---|
 | check-then-act | two copies of a request both find no sale |
 | read-modify-write | two buyers both find a ticket left |
+| counts visits | the same, but a write of another table comes first |
 | one seat | the same, and the later one replaces the first as the only owner |
 | lock | the second waits |
 | try-lock | the second gets 409 |
@@ -27,6 +28,7 @@ main_connection.executescript("""
     pragma journal_mode = wal;
     create table if not exists sales (buyer, has_ticket);
     create table if not exists stock (id primary key, tickets);
+    create table if not exists visits (buyer primary key);
     insert or ignore into stock values (1, 2);
 """)
 main_connection.close()
@@ -65,6 +67,8 @@ def handle(buyer):
         checks.request("GET", "/fraud")
         checks.getresponse()
     with connect() as database:
+        if DESIGN == "counts visits":
+            database.execute("replace into visits values (?)", [buyer])
         early = None if DESIGN.endswith("lock") else look(database, buyer)
         try:
             database.execute("begin immediate")
@@ -75,7 +79,7 @@ def handle(buyer):
         tickets = look(database, buyer)
         if DESIGN == "check-then-act" and early is not None:
             tickets = database.execute("select tickets from stock").fetchone()[0]
-        elif DESIGN == "read-modify-write" and tickets is not None:
+        elif DESIGN in ("read-modify-write", "counts visits") and tickets is not None:
             tickets = early
         sell(database, buyer, tickets)
         database.execute("commit")

@@ -75,9 +75,11 @@ fn applies(kind: Kind, step: &PlannedStep) -> bool {
     step.faults.iter().any(|planned| planned.fault == kind.name())
 }
 
-/// The roles of the steps to which a kind of fault does not apply.
+/// The roles to none of whose steps a kind of fault applies.
 fn roles_without(kind: Kind, steps: &[PlannedStep]) -> Vec<String> {
-    distinct(steps.iter().filter(|step| !applies(kind, step)).map(|step| step.role.clone()))
+    let mut roles = distinct(steps.iter().map(|step| step.role.clone()));
+    roles.retain(|role| !steps.iter().any(|step| step.role == *role && applies(kind, step)));
+    roles
 }
 
 /// Says that not every point was tried. `crowded` is the number of steps with circumstances that no

@@ -2,10 +2,10 @@
 
 use super::choice::Chosen;
 use super::late::is_work;
-use super::survey::{Observed, Survey};
+use super::survey::{Observed, Survey, is_lock};
 use super::trial::{Kind, Scope, Timing, Trial};
 use super::{not_tried, twins};
-use aftermath_core::points::{Point, Side};
+use aftermath_core::points::{Point, Points, Side};
 use aftermath_record::program_steps::{PlannedFault, PlannedStep, SweepPlan};
 use aftermath_record::words::plural;
 use aftermath_runner::steps::{Step, Steps};
@@ -51,7 +51,22 @@ impl Plan {
             awaited: BTreeSet::new(),
         };
         plan.add(observed, scope, Timing::default(), |_| true);
+        plan.add_locks(observed, scope);
         plan
+    }
+
+    /// Adds the overlaps just before a node locks a file. Among the other points, these would only
+    /// tell more circumstances apart, so they are planned by themselves.
+    fn add_locks(&mut self, observed: Observed, scope: &Scope) {
+        let Points { list, locks, .. } = observed.points;
+        if locks.is_empty() || !scope.kinds.contains(&Kind::Overlap) {
+            return;
+        }
+        let mut list = [&list[..], locks].concat();
+        list.sort_by_key(|point| point.at_ns);
+        let points = &Points { list, ..Points::default() };
+        let is_lock = |step: &Step| is_lock(&points.list[step.points[0]]);
+        self.add(Observed { points, ..observed }, scope, Timing::default(), is_lock);
     }
 
     /// Adds the steps with these names, from a run whose load was changed to meet them.

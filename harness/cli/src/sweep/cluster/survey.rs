@@ -98,13 +98,14 @@ impl<'a> Survey<'a> {
         candidates.retain(|index| {
             let point = &points[*index];
             match kind {
+                Kind::Overlap => self.can_hold_up(*index),
+                _ if is_lock(point) => false,
                 Kind::Crash | Kind::LostReply | Kind::MachineLoss | Kind::Pause => true,
                 Kind::PowerLoss => self.with_disk.contains(&*point.node),
                 Kind::LostRequest => server_of(point).is_some() && !is_named(point, &[DISCONNECT]),
                 Kind::ErrorReply => {
                     server_of(point).is_some_and(|server| roles.is_stand_in(roles.role(server)))
                 }
-                Kind::Overlap => self.can_hold_up(*index),
                 Kind::Stop => self.observed.points.with_sigterm_handler.contains(&point.node),
             }
         });
@@ -221,6 +222,10 @@ impl<'a> Survey<'a> {
         let form = Form::InWait(points[index].at_ns - BEFORE_STEP_NS);
         Some(self.trial(step, Kind::Stop, index, form, rank))
     }
+}
+
+pub fn is_lock(point: &Point) -> bool {
+    matches!(point.action, Action::File(FileChange::Lock, _))
 }
 
 /// The host to which a point sends a request.

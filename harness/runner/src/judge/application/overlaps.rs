@@ -18,8 +18,8 @@ use std::collections::BTreeSet;
 /// Each pair doubles the orders, so only so many pairs of a run are also tried the other way round.
 const SWAPPED_MAX: usize = 3;
 
-const NO_COMMON_ROW: &str = "the two inputs that overlapped change no row of an output in common, so \
-    a race between different inputs may not show; give some inputs the same account, item or key";
+const NO_COMMON_ROW: &str = "the outputs show no row that both overlapping inputs changed, and \
+    inputs can race only if they share data, such as an account";
 
 /// Explains the outputs with these indices, by whichever serial order fits.
 ///

@@ -23,7 +23,7 @@ mod sockets;
 mod triggers;
 
 use aftermath_core::cluster::{CLIENTS, ClusterSpec};
-use aftermath_core::points::{Action, Peer, Point, Points, Side};
+use aftermath_core::points::{Action, FileChange, Peer, Point, Points, Side};
 use aftermath_core::workload::{Recorded, WorkloadPlan};
 use aftermath_lockstep::{Event, Host, Reaction, Transfer};
 use log_lines::LogLines;
@@ -73,6 +73,7 @@ pub struct Watch {
     first_reader: usize,
     /// The `private` folders of all roles.
     private: Vec<String>,
+    is_application: bool,
     phase: Phase,
     sockets: Sockets,
     /// It is `None` if nothing needs the log lines.
@@ -100,6 +101,7 @@ impl Watch {
             hosts: hosts.iter().map(|host| (host.name.clone(), host.address)).collect(),
             nodes,
             private: spec.roles.iter().flat_map(|role| role.private.clone()).collect(),
+            is_application: spec.application.is_some(),
             phase: Phase::Startup,
             sockets: Sockets::default(),
             tallies: BTreeMap::new(),
@@ -147,6 +149,7 @@ impl Watch {
             Event::Transfer { transfer, can_be_lost } => {
                 self.pass_transfer(host, now_ns, &transfer, can_be_lost)
             }
+            Event::File { change: FileChange::Lock, .. } if !self.watches_locks() => Reaction::GoOn,
             Event::File { change, path } if host < self.nodes => {
                 let Some(name) = files::name(&self.hosts[host].0, &self.private, path.as_deref())
                 else {
@@ -160,6 +163,10 @@ impl Watch {
             Event::Log(bytes) if host < self.nodes => self.pass_log(host, now_ns, &bytes),
             Event::File { .. } | Event::Log(_) => Reaction::GoOn,
         }
+    }
+
+    fn watches_locks(&self) -> bool {
+        self.is_application && matches!(self.phase, Phase::Load { .. })
     }
 
     /// One write may have several lines, and each of them is a point.
@@ -247,8 +254,11 @@ impl Watch {
             return None;
         }
         self.is_new_step |= point.nth == 1;
-        let is_log_line = matches!(point.action, Action::Log(_));
-        let list = if is_log_line { &mut self.points.log_lines } else { &mut self.points.list };
+        let list = match point.action {
+            Action::Log(_) => &mut self.points.log_lines,
+            Action::File(FileChange::Lock, _) => &mut self.points.locks,
+            _ => &mut self.points.list,
+        };
         if list.len() < POINTS_MAX {
             list.push(point.clone());
         } else {
