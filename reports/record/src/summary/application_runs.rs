@@ -9,6 +9,7 @@ use crate::format::quantity::Quantity;
 use crate::format::reading::Reading;
 use crate::format::record::{Guarantee, Record, Status};
 use crate::summary::spread::Spread;
+use crate::words::step_run::OVERLAP;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Index;
 
@@ -100,7 +101,13 @@ impl OutputRuns {
             history.violations().any(|anomaly| anomaly.output.as_ref() == Some(&output.name));
         self.period_ns = self.period_ns.max(output.period_ns);
         self.left_out.extend(output.left_out.iter().cloned());
+        // Nothing is down during an overlap, so such a run lacks no time.
+        let has_only_overlaps = record.faults.iter().all(|fault| fault.kind == OVERLAP);
         for (quantity, spread) in &mut self.numbers {
+            let is_time = matches!(quantity, Quantity::Stopped | Quantity::NormalAgain);
+            if is_time && has_only_overlaps && !record.faults.is_empty() {
+                continue;
+            }
             spread.add_reading(Reading::of_output(*quantity, record, output), record.weight_ppm());
         }
     }

@@ -11,10 +11,9 @@ use aftermath_core::application::cells::is_beside;
 use aftermath_core::application::{OutputLog, Row, View};
 use aftermath_core::workload::Recorded;
 use aftermath_record::record::{Fault, Time};
+use aftermath_record::words::step_run::OVERLAP;
 use aftermath_systems::protocol::Nanos;
 use std::collections::{BTreeMap, BTreeSet};
-
-const OVERLAP: &str = "overlap";
 
 /// One output in a run and in the plain reference run.
 pub struct Timing<'a> {
