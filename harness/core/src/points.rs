@@ -244,7 +244,7 @@ impl FileChange {
             FileChange::Rename => "renaming",
             FileChange::Remove => "removing",
             FileChange::Sync => "syncing",
-            FileChange::Lock => "locking",
+            FileChange::Lock => "asking to lock",
         }
     }
 }

@@ -69,7 +69,16 @@ fn two_accepted_bookings_are_broken_although_the_rows_are_those_of_one() {
 fn a_request_is_also_held_up_before_it_takes_the_lock_of_sqlite() {
     let project = project("processes", "counts visits", "");
     project.aftermath(&["sweep", "app.toml", "--faults", "overlap", "--step", "lock"]).exits(1);
-    assert!(findings(&project.records()).contains("lock app.db: wrong sales"));
+    let records = project.records();
+    assert!(findings(&records).contains("lock app.db: wrong sales"));
+
+    // Which inputs race may depend on data that only the program has, so each meets the next.
+    let overlaps = records.iter().flat_map(|record| &record.faults).flat_map(|fault| &fault.met);
+    let pairs = format!("{:?}", Vec::from_iter(overlaps));
+    for held in 1..4 {
+        let pair = format!("buyers-{held} overlapped with buyers-{}", held + 1);
+        assert!(pairs.contains(&pair), "{pairs}");
+    }
 }
 
 mod wide {

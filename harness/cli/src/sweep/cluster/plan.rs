@@ -126,6 +126,8 @@ impl Plan {
                 let mut own = survey.trials(step, kind, &chosen.points);
                 if kind == Kind::Stop && is_asked {
                     own.extend(survey.stop_in_wait(step, own.len()));
+                } else if kind == Kind::Overlap && is_asked {
+                    own.extend(survey.other_overlaps(step, &chosen.points, own.len()));
                 }
                 self.enter(step, count, kind, own.len() as u64);
                 trials.extend(own.into_iter().map(|trial| Trial { timing, ..trial }));

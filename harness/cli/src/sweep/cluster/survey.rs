@@ -18,6 +18,29 @@ const BEFORE_STEP_NS: Nanos = 10 * MILLISECOND;
 const WITHOUT_DATA: [&str; 3] = ["connect", "BEGIN", DISCONNECT];
 const DISCONNECT: &str = "disconnect";
 
+/// The commands of SQL, Redis and HTTP that only read.
+const READS: [&str; 16] = [
+    "SELECT",
+    "GET",
+    "MGET",
+    "EXISTS",
+    "HGET",
+    "HMGET",
+    "HGETALL",
+    "HEXISTS",
+    "SISMEMBER",
+    "SMEMBERS",
+    "SCARD",
+    "LLEN",
+    "LRANGE",
+    "ZCARD",
+    "ZRANGE",
+    "ZSCORE",
+];
+
+/// A step gets about so many overlaps of further inputs.
+const OTHER_OVERLAPS_MAX: usize = 12;
+
 /// What a run without a fault at a step has shown.
 #[derive(Clone, Copy)]
 pub struct Observed<'a> {
@@ -208,6 +231,39 @@ impl<'a> Survey<'a> {
         }
     }
 
+    /// The overlaps of the inputs that the chosen points leave out, if this step acts on what the
+    /// program has just read. Whether two inputs race can depend on data that only the program has, so
+    /// each input meets its rivals there. `rank` is that of the first trial.
+    pub fn other_overlaps(&self, step: &Step, chosen: &[usize], rank: usize) -> Vec<Trial> {
+        let inputs = self.observed.inputs;
+        let held_at = |index: usize| inputs.current(self.steps.points[index].at_ns);
+        let mut met: BTreeSet<Option<usize>> = chosen.iter().map(|index| held_at(*index)).collect();
+        let mut places = Vec::new();
+        for index in self.candidates(step, Kind::Overlap) {
+            if places.len() < OTHER_OVERLAPS_MAX
+                && self.follows_read(index)
+                && met.insert(held_at(index))
+            {
+                let rivals = held_at(index).into_iter().flat_map(|held| inputs.rivals(held));
+                places.extend(rivals.map(|id| (index, Form::With(id.to_string()))));
+            }
+        }
+        let ranked = places.into_iter().zip(rank..);
+        ranked
+            .map(|((index, form), rank)| self.trial(step, Kind::Overlap, index, form, rank))
+            .collect()
+    }
+
+    /// Whether a point is the first request after a read. The reads of a file are no points, so any
+    /// lock may be.
+    fn follows_read(&self, index: usize) -> bool {
+        let points = self.steps.points;
+        let point = &points[index];
+        let is_own_request = |it: &&Point| it.node == point.node && server_of(it).is_some();
+        is_lock(point)
+            || !is_read(point) && points[..index].iter().rfind(is_own_request).is_some_and(is_read)
+    }
+
     /// SIGTERM in a wait that ends with this step, as that for a batch does. A crash there leaves what one
     /// after the previous step leaves, but a handler of SIGTERM may save what is only in memory.
     pub fn stop_in_wait(&self, step: &Step, rank: usize) -> Option<Trial> {
@@ -232,6 +288,11 @@ pub fn is_lock(point: &Point) -> bool {
 fn server_of(point: &Point) -> Option<&str> {
     let peer = point.peer.as_ref().filter(|peer| peer.side == Side::Server)?;
     matches!(point.action, Action::Send(_)).then_some(&peer.host)
+}
+
+fn is_read(point: &Point) -> bool {
+    let Action::Send(Message::Named(name)) = &point.action else { return false };
+    name.split([' ', ',']).any(|word| READS.contains(&word))
 }
 
 fn is_named(point: &Point, names: &[&str]) -> bool {
