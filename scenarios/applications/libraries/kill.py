@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Repeats a finding of a sweep without aftermath: in real time, on loopback and with SIGKILL.
+"""Repeats a finding of a sweep without aftermath: in real time, on loopback and with a signal.
 
 It starts the scenario's server, producer and worker, and enqueues three jobs. The worker's
 connections pass through a proxy, which kills it at the given message, from the second job on. The
@@ -136,7 +136,10 @@ class Experiment:
         with suppress(ConnectionError):
             while reply := await from_server.read(1 << 16):
                 if awaits_fatal_reply and self.victim and reply not in EMPTY_REPLIES:
-                    kill(self.victim)
+                    if self.options.term:
+                        self.victim.terminate()
+                    else:
+                        kill(self.victim)
                     self.victim = None
                     self.killed.set()
                 awaits_fatal_reply = False
@@ -178,6 +181,7 @@ class Experiment:
         self.victim = worker
         await enqueue(producer_port, JOBS[1])
         await asyncio.wait_for(self.killed.wait(), 60)
+        await asyncio.to_thread(worker.wait, 10)  # After SIGTERM, it has to exit by itself.
         self.start_role("worker", addresses)
         await enqueue(producer_port, JOBS[2])
         await asyncio.sleep(int(self.scenario["drain_within"].removesuffix("s")))
@@ -199,6 +203,7 @@ def main() -> None:
         "request",
         help="a regular expression; the worker dies as the reply to such a request arrives",
     )
+    parser.add_argument("--term", action="store_true", help="send SIGTERM instead of SIGKILL")
     parser.add_argument("--var", action="append", default=[], metavar="NAME=VALUE")
     options = parser.parse_args()
     with tempfile.TemporaryDirectory() as folder, ExitStack() as cleanup:
