@@ -116,6 +116,17 @@ class Experiment:
             writer.write(b"HTTP/1.1 204 No Content\r\nConnection: close\r\n\r\n")
         writer.close()
 
+    async def send_signal(self, victim: subprocess.Popen[bytes]) -> None:
+        """Returns when the fatal reply may go on to the worker."""
+        offset = self.options.term
+        if offset is None:
+            kill(victim)
+        elif offset < 0:
+            victim.terminate()
+            await asyncio.sleep(-offset)
+        else:
+            asyncio.get_running_loop().call_later(offset, victim.terminate)
+
     async def relay(
         self, port: int, from_worker: asyncio.StreamReader, to_worker: asyncio.StreamWriter
     ) -> None:
@@ -136,11 +147,9 @@ class Experiment:
         with suppress(ConnectionError):
             while reply := await from_server.read(1 << 16):
                 if awaits_fatal_reply and self.victim and reply not in EMPTY_REPLIES:
-                    if self.options.term:
-                        self.victim.terminate()
-                    else:
-                        kill(self.victim)
+                    victim = self.victim
                     self.victim = None
+                    await self.send_signal(victim)
                     self.killed.set()
                 awaits_fatal_reply = False
                 to_worker.write(reply)
@@ -203,7 +212,12 @@ def main() -> None:
         "request",
         help="a regular expression; the worker dies as the reply to such a request arrives",
     )
-    parser.add_argument("--term", action="store_true", help="send SIGTERM instead of SIGKILL")
+    parser.add_argument(
+        "--term",
+        type=float,
+        metavar="SECONDS",
+        help="send SIGTERM instead of SIGKILL, this long after the reply, or before it if negative",
+    )
     parser.add_argument("--var", action="append", default=[], metavar="NAME=VALUE")
     options = parser.parse_args()
     with tempfile.TemporaryDirectory() as folder, ExitStack() as cleanup:
