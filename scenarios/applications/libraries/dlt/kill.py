@@ -54,7 +54,7 @@ def in_process(work: Callable[..., None], operations: list[str] | None = None) -
     return process.exitcode
 
 
-def experiment(operations: list[str], work: Callable[..., None]) -> None:
+def experiment(operations: list[str], work: Callable[..., None], abort: bool) -> None:
     INBOX.mkdir()
     (INBOX / str(ORDERS[0])).touch()
     if in_process(work) != 0:
@@ -62,6 +62,8 @@ def experiment(operations: list[str], work: Callable[..., None]) -> None:
     (INBOX / str(ORDERS[1])).touch()
     if in_process(work, operations) != -signal.SIGKILL:
         sys.exit("error: the process did not make these operations")
+    if abort:
+        in_process(lambda pipeline, _inbox: pipeline.abort_packages())
     (INBOX / str(ORDERS[2])).touch()
     print("exit codes of the restarts:", *[in_process(work) for _ in range(RESTARTS)])
 
@@ -81,10 +83,12 @@ def main() -> None:
     parser.add_argument(
         "--one-run", action="store_true", help="call `pipeline.run` only once in each process"
     )
+    parser.add_argument("--abort", action="store_true", help="call `abort_packages` after the kill")
     options = parser.parse_args()
     os.environ.update(tomllib.loads(Path(__file__).with_name("dlt.toml").read_text())["vars"])
+    work = load.run if options.one_run else load.catch_up
     with tempfile.TemporaryDirectory() as folder, chdir(folder):
-        experiment(options.operations, load.run if options.one_run else load.catch_up)
+        experiment(options.operations, work, options.abort)
 
 
 main()
