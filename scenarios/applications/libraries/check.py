@@ -22,6 +22,12 @@ FIRST_CELL = re.compile(r"\[\S+ (?P<version>\S+)\]\(\.\./(?P<scenario>\S+)\)(, (
 # The kinds of anomaly as the page names them, and their fields in a record's counts.
 KINDS = {"lost": "lost", "duplicated": "duplicates", "wrong": "wrong", "unexpected": "unexpected"}
 MAX_SEEDS = 5
+CRASHES = "--faults process-crash"
+# The options of the libraries that do not get a whole sweep of crashes, as the page gives them.
+OPTIONS = {
+    "huey": "--faults process-stop --limit 7",
+    "dlt": f"{CRASHES} --step 'write work/shop/N' --step extracted/N/.exceptions --every-point",
+}
 
 
 @dataclass(frozen=True)
@@ -37,6 +43,8 @@ class Row:
     case: str | None
     # The page may name a step by a part of its name.
     claims: list[Finding]
+    # The kinds of anomaly that the page reports "in some runs", which a sweep need not find.
+    rare_kinds: set[str]
 
     @property
     def name(self) -> str:
@@ -53,11 +61,15 @@ def read_rows(page: str) -> list[Row]:
         if not first:
             sys.exit(f"error: {PAGE} has a row that does not link to a scenario: {cells[0]}")
         claims = []
+        rare_kinds = set()
         for sentence in cells[3].split("<br>"):
             for kind in KINDS:
-                if kind in sentence:
+                if kind in sentence and "in some runs" in sentence:
+                    rare_kinds.add(kind)
+                elif kind in sentence:
                     claims += [Finding(kind, step) for step in re.findall("`(.+?)`", sentence)]
-        rows.append(Row(ROOT / first["scenario"], first["version"], first["case"], claims))
+        scenario = ROOT / first["scenario"]
+        rows.append(Row(scenario, first["version"], first["case"], claims, rare_kinds))
     return rows
 
 
@@ -71,7 +83,7 @@ def is_pinned(row: Row) -> bool:
 
 def sweep(aftermath: str, row: Row, seed: int, out: Path) -> None:
     command = [aftermath, "sweep", str(row.scenario), "--seed", str(seed), "--out", str(out)]
-    command += ["--role", "worker", "--faults", "process-crash"]
+    command += ["--role", "worker", *shlex.split(OPTIONS.get(row.scenario.stem, CRASHES))]
     if row.case:
         command += ["--case", row.case]
     # The exit code 1 means a broken guarantee, which some rows expect.
@@ -122,8 +134,9 @@ def check_row(aftermath: str, row: Row, out: Path) -> list[str]:
         if not unconfirmed(row, findings):
             break
     problems = [f"no job was {claim.kind} at {claim.step}" for claim in unconfirmed(row, findings)]
+    reported = {claim.kind for claim in row.claims} | row.rare_kinds
     for found in findings:
-        if all(claim.kind != found.kind for claim in row.claims):
+        if found.kind not in reported:
             problems.append(f"the page omits that a job is {found.kind} at {found.step}")
     if not is_pinned(row):
         problems.append(f"the pinned version is not {row.version}")
@@ -131,11 +144,11 @@ def check_row(aftermath: str, row: Row, out: Path) -> list[str]:
 
 
 def repeat_kills(page: str) -> list[str]:
-    """Runs each `./kill.py` of the page. Its comment has the calls of each job."""
+    """Runs each `kill.py` of the page. Its comment has the calls or rows of each job."""
     problems = []
-    for command, expected in re.findall(r"^(\./kill\.py .*?) +# (.*)$", page, re.MULTILINE):
+    for command, expected in re.findall(r"^(.*/kill\.py .*?) +# (.*)$", page, re.MULTILINE):
         result = subprocess.run(shlex.split(command), cwd=HERE, capture_output=True, check=False)
-        calls = result.stdout.decode().rpartition("calls of each job:")[2].strip()
+        calls = result.stdout.decode().rpartition(":")[2].strip()
         print(f"{command}: {calls}")
         if result.returncode != 0:
             problems.append(f"{command} failed:\n{result.stderr.decode()}")
