@@ -1,4 +1,5 @@
-//! Passes the commit of this source to the program, which names it in `--version`.
+//! Passes the commit of this source to the program, which names it in `--version`, and chooses how
+//! the program is linked.
 //!
 //! The variable `AFTERMATH_COMMIT` overrides what is found, for example in a source archive without
 //! a repository. If it is empty, the program names no commit.
@@ -12,6 +13,21 @@ fn main() {
     println!("cargo::rerun-if-env-changed=AFTERMATH_COMMIT");
     let commit = std::env::var("AFTERMATH_COMMIT").ok().or_else(find_and_watch);
     println!("cargo::rustc-env=AFTERMATH_BUILD_COMMIT={}", commit.unwrap_or_default());
+    link_at_fixed_address();
+}
+
+/// Makes the program start faster where it can run others in virtual time.
+///
+/// Such a run starts the program more than a dozen times. If it were position-independent, the loader
+/// would relocate about 200,000 addresses each time, which takes longer than the rest of the start.
+/// The price is that only its libraries, stack and heap get random addresses.
+fn link_at_fixed_address() {
+    let target = std::env::var("TARGET").unwrap_or_default();
+    let features = std::env::var("CARGO_CFG_TARGET_FEATURE").unwrap_or_default();
+    // A static program is linked with `-static-pie`, which this option would contradict.
+    if target == "x86_64-unknown-linux-gnu" && !features.contains("crt-static") {
+        println!("cargo::rustc-link-arg-bin=aftermath=-no-pie");
+    }
 }
 
 /// Finds the commit, and asks Cargo to run this script again when it changes.
