@@ -34,6 +34,7 @@ pub struct Life {
 
 pub struct Instance {
     pub life: Arc<Life>,
+    is_simulated: bool,
     /// The most CPU time that its processes were seen to have, ns.
     cpu_ns: AtomicU64,
     process: Lock<AgentProcess>,
@@ -70,6 +71,7 @@ impl Instance {
         let stdout = process.child.stdout.take().expect("it is piped");
         let instance = Arc::new(Instance {
             life,
+            is_simulated: host.config.is_simulated,
             cpu_ns: AtomicU64::new(0),
             identity: Identity::of(process.child.id()),
             process: Lock::new(process),
@@ -219,8 +221,11 @@ impl Instance {
         self.end.wait();
     }
 
-    /// The CPU time of its processes, ns.
+    /// The CPU time of its processes, ns. In virtual time /proc shows none, so it is not read.
     pub fn cpu_ns(&self) -> u64 {
+        if self.is_simulated {
+            return 0;
+        }
         let now = self.identity.map_or(0, Identity::cpu_ns);
         self.cpu_ns.fetch_max(now, Ordering::SeqCst).max(now)
     }
