@@ -1,6 +1,6 @@
 //! Locks and waiting, for processes that exit when one of their threads panics.
 
-use std::sync::{Mutex, MutexGuard};
+use std::sync::{Condvar, Mutex, MutexGuard};
 use std::thread::sleep;
 use std::time::{Duration, Instant};
 
@@ -15,6 +15,30 @@ impl<T> Lock<T> {
 
     pub fn lock(&self) -> MutexGuard<'_, T> {
         self.0.lock().expect("a panic ends the process")
+    }
+}
+
+/// Lets any thread tell one waiting thread that something has happened.
+pub struct Bell {
+    has_rung: Mutex<bool>,
+    changed: Condvar,
+}
+
+impl Bell {
+    pub const fn new() -> Bell {
+        Bell { has_rung: Mutex::new(false), changed: Condvar::new() }
+    }
+
+    pub fn ring(&self) {
+        *self.has_rung.lock().expect("a panic ends the process") = true;
+        self.changed.notify_one();
+    }
+
+    /// Waits for at most this long. Returns whether the bell has rung since the last wait.
+    pub fn wait(&self, timeout: Duration) -> bool {
+        let has_rung = self.has_rung.lock().expect("a panic ends the process");
+        let waited = self.changed.wait_timeout_while(has_rung, timeout, |has_rung| !*has_rung);
+        std::mem::take(&mut waited.expect("a panic ends the process").0)
     }
 }
 

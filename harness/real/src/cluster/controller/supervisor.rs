@@ -2,13 +2,16 @@
 
 use super::floods::Floods;
 use crate::cluster::host::protocol::{End, Exit};
+use crate::cluster::node::instance::ENDS;
 use crate::cluster::node::{FAILURES_MAX, Node};
 use crate::cluster::run::Run;
 use crate::error::Error;
 use aftermath_core::hosts::{self, HostEnd};
 use std::sync::atomic::Ordering;
-use std::time::Duration;
+use std::thread::sleep;
+use std::time::{Duration, Instant};
 
+/// An exit is noticed within this time.
 const PERIOD: Duration = Duration::from_millis(10);
 /// The period while a run waits out a long outage, where polling would be most of its cost.
 const SLOW_PERIOD: Duration = Duration::from_millis(250);
@@ -30,11 +33,24 @@ pub fn supervise(run: &Run) -> ! {
                 }
             }
         }
-        let is_waiting_out = run.is_waiting_out.load(Ordering::SeqCst);
-        let pause = if is_waiting_out { slow_period } else { PERIOD };
-        let restarts = run.nodes.iter().filter(|_| run.spec.application.is_some());
-        let next_restart = restarts.filter_map(Node::time_to_restart).min();
-        std::thread::sleep(next_restart.map_or(pause, |left| left.min(pause)));
+        await_work(run, slow_period);
+    }
+}
+
+/// Waits until a node has ended or is due to restart, and at most for the slow period.
+fn await_work(run: &Run, slow_period: Duration) {
+    let period = || if run.is_waiting_out.load(Ordering::SeqCst) { slow_period } else { PERIOD };
+    let timeout = match run.nodes.iter().filter_map(Node::time_to_restart).min() {
+        Some(left) if run.spec.application.is_some() => left.min(slow_period),
+        Some(_) => period(),
+        None => slow_period,
+    };
+    let begun = Instant::now();
+    if ENDS.wait(timeout) {
+        // The rest of the period limits how often a node that fails at once is restarted.
+        let waited = begun.elapsed();
+        let into_period = Duration::from_nanos((waited.as_nanos() % period().as_nanos()) as u64);
+        sleep(period().saturating_sub(into_period).min(timeout.saturating_sub(waited)));
     }
 }
 

@@ -2,7 +2,7 @@
 
 use crate::cluster::host::protocol::{self, End, Exit, Reply, Request, ScriptResult, Trace};
 use crate::cluster::host::{AgentProcess, Host};
-use crate::cluster::threads::Lock;
+use crate::cluster::threads::{Bell, Lock};
 use crate::os::identity::Identity;
 use std::collections::BTreeMap;
 use std::fs::File;
@@ -21,6 +21,9 @@ pub const PROBE_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// An exit this soon after an operator's command is its effect: `kill` does not wait for one.
 const COMMAND_ACTS_FOR: Duration = Duration::from_secs(1);
+
+/// Rings for the supervisor whenever an instance of any node has ended.
+pub static ENDS: Bell = Bell::new();
 
 /// What is kept of an instance after its end.
 pub struct Life {
@@ -116,6 +119,7 @@ impl Instance {
         let _ = self.life.until.set(Instant::now());
         let _ = self.end.set(end);
         self.waiting.lock().take();
+        ENDS.ring();
     }
 
     /// The fault whose command is running, or else has just ended.
