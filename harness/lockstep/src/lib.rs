@@ -11,6 +11,7 @@
 //! | `world`, `thread`, `call`, `supervisor`, `notes` | the state of a run, and its interface |
 //! | `schedule`, `stops` | who runs next; running a thread to its next stop |
 //! | `changes`, `pace`, `pacing` | saving CPU time: between turns, and in loops that achieve nothing |
+//! | `activity` | telling the controller whether files may have changed |
 //! | `spins`, `memory` | preempting a thread that makes no system call |
 //! | `family`, `signals`, `timers`, `time`, `counter` | births and deaths; signals; timers; clocks |
 //! | `reaping` | ending hosts so that their CPU time is counted |
@@ -26,6 +27,7 @@
 #![cfg(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
 #![allow(non_upper_case_globals, reason = "libc's names of system calls")]
 
+mod activity;
 mod call;
 mod calls;
 mod changes;

@@ -112,18 +112,20 @@ impl World {
 
     /// Runs a thread until it has made a scheduled call, or blocks.
     fn take_turn(&mut self, id: Tracee) -> Result<()> {
-        let core = self.watchdog.watch(Some((id, self.threads[&id].process)));
+        let process = self.threads[&id].process;
+        let core = self.watchdog.watch(Some((id, process)));
         cores::bind(0, &mut self.core, core);
         cores::bind(id.id(), &mut self.thread(id).core, core);
         self.set_alarm(id, None);
         if self.stays_stalled(id) {
             return Ok(());
         }
+        self.activity.note_turn(self.processes[&process].host);
         // A thread that was woken goes on in the same turn, or another might take its signal.
         if self.thread(id).is_blocked && matches!(self.attempt(id)?, Outcome::Blocked(_)) {
             return Ok(());
         }
-        self.rouse_pollers(self.threads[&id].process);
+        self.rouse_pollers(process);
         self.lend_time(id)?;
         while !self.is_halted(id) && !self.stays_stalled(id) && self.run_to_call(id)? {
             if self.report_file_use(id) {

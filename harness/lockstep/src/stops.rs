@@ -52,8 +52,11 @@ impl World {
         let host = self.processes[&self.threads[&id].process].host;
         let is_right = self.time.clock(host) == Clock::default();
         let now = self.time.now;
+        let is_observer = host.is_some_and(|host| self.activity.is_observer(host));
         let registers = &mut self.thread(id).registers;
         match host {
+            // The tracer must see each time that an observer reads the date.
+            Some(_) if is_observer && is_right => step::lend_monotonic_time(registers, now),
             Some(_) => step::lend_time(registers, is_right.then_some(now)),
             // The controller gets the real date, which the vDSO does not have.
             None => step::lend_monotonic_time(registers, now),

@@ -103,6 +103,11 @@ pub enum Answer {
     Resume(usize),
     /// The caller gets the answer to this order.
     Stall(StallOrder),
+    /// This host only reads files from now on, so its turns no longer count as activity.
+    Observer(usize),
+    /// The caller gets a count that grows whenever a fault or this host may have changed a file.
+    /// Without a host, it grows for any.
+    Activity(Option<usize>),
 }
 
 /// Something that a program has done, and that others can see or that it has learnt from them.

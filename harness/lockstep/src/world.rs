@@ -1,5 +1,6 @@
 //! The state of a run. The other modules add their methods to it.
 
+use crate::activity::Activity;
 use crate::call::Call;
 use crate::changes::Changes;
 use crate::file::{Inode, PassedSocket};
@@ -50,6 +51,7 @@ pub struct World {
     pub network: Network,
     pub streams: Arc<Streams>,
     pub changes: Changes,
+    pub activity: Activity,
     /// The virtual time at which all threads last waited.
     pub last_jump_ns: i64,
     /// The simulated sockets that are on their way to another process.
@@ -81,6 +83,7 @@ impl World {
         let addresses = Vec::from_iter(hosts.iter().map(|it| it.address));
         let mut world = World {
             time: Time { now: START_NS, clocks: vec![Clock::default(); hosts.len()] },
+            activity: Activity::new(hosts.len()),
             hosts,
             supervisor,
             threads: BTreeMap::new(),

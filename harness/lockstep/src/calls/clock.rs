@@ -21,6 +21,7 @@ impl World {
         let tloc = call.pointer(0);
 
         self.discount_clock_read(call);
+        self.activity.note_reading_of_date(call);
         let seconds = self.time.wall(call.host) / SECOND;
         call.write_words(tloc, &[seconds])?;
         Ok(Outcome::Done(seconds))
@@ -36,6 +37,7 @@ impl World {
         let tz = call.pointer(1);
 
         self.discount_clock_read(call);
+        self.activity.note_reading_of_date(call);
         let date = time_words(self.time.wall(call.host), MICROSECOND);
         call.write_words(tv, &date).and(call.write_words(tz, &[0]))?;
         Ok(Outcome::Done(0))
@@ -60,7 +62,11 @@ impl World {
         let ns = if is_cpu_clock(clockid) {
             self.process(call.process).cpu_ns
         } else {
-            self.time.shown(call.host, is_wall_clock(clockid)?)
+            let is_wall = is_wall_clock(clockid)?;
+            if is_wall {
+                self.activity.note_reading_of_date(call);
+            }
+            self.time.shown(call.host, is_wall)
         };
         call.write_words(tp, &time_words(ns, NANOSECOND))?;
         Ok(Outcome::Done(0))

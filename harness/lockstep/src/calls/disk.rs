@@ -158,6 +158,7 @@ impl World {
     /// Schedules a call that changes the names in a folder, such as `rename`, or a file by its
     /// name, such as `truncate`. The kernel makes it with the arguments that it has.
     pub(super) fn change_path(&mut self, call: &Call) -> Result {
+        self.activity.note_change(call);
         if call.host.is_none() {
             return Ok(Outcome::Pass);
         }
@@ -196,6 +197,7 @@ impl World {
 
     /// Lets the kernel open a file, and gives it the virtual date if that creates or empties it.
     fn open_file(&mut self, call: &Call, dirfd: c_int, pathname: u64, flags: c_int) -> Result {
+        self.activity.note_change(call);
         if call.host.is_some() && self.yields_first(call) {
             return Ok(Outcome::Blocked(OnSignal::KeepsWaiting));
         }
@@ -249,6 +251,7 @@ impl World {
             return self.await_syncs(call);
         }
         let Kind::Disk(inode) = self.file(call, fd)?.kind else { return Ok(Outcome::Pass) };
+        self.activity.note_change(call);
         if call.host.is_none() {
             return Ok(Outcome::Pass);
         }

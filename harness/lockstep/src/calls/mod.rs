@@ -189,6 +189,8 @@ impl World {
                 process.origin = Origin::Agent;
             }
             Answer::Stall(order) => return Ok(Outcome::Done(self.obey(order) as i64)),
+            Answer::Observer(host) => self.activity.add_observer(host),
+            Answer::Activity(host) => return Ok(Outcome::Done(self.activity.count(host) as i64)),
             Answer::Resume(host) => self.resume_host(host),
             Answer::AwaitHalt => {
                 self.awaiting_halt.add(Some(&self.threads[&call.thread].waker));

@@ -15,6 +15,7 @@ impl World {
     /// int kill(pid_t pid, int sig);
     /// ```
     pub(super) fn sys_kill(&mut self, call: &Call) -> Result {
+        self.activity.note_change(call);
         self.empty_host_before_kill(call).map_err(Failure::untraceable)?;
         let result = self.run_in_kernel(call)?;
         self.settle().map_err(Failure::untraceable)?;

@@ -30,6 +30,11 @@ pub enum Order {
     PeerBytes,
     DelayedSyncs(usize),
     FailedSyncs(usize),
+    /// This host does nothing but read files from now on.
+    Observer(usize),
+    /// Answers with a count that grows whenever a fault or this host may have changed a file, or
+    /// without a host, whenever any may have. It also grows when an observer reads the date.
+    Activity(Option<usize>),
     /// Answers once a process has done something that is not simulated.
     AwaitRefusal,
     /// The load has started, and the clock of the plan stands at so many ns.

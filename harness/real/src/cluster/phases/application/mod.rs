@@ -23,6 +23,7 @@
 //! | `overlap` | sends a second input while the work on one is held up |
 //! | `refusals` | sends the refused ones again after the faults |
 //! | `outputs` | polls and reads the outputs |
+//! | `staleness` | leaves out the polls that can show nothing new |
 //! | `settle` | decides when the run has waited long enough |
 //! | `stores` | lists the places that have data |
 
@@ -33,6 +34,7 @@ mod overlap;
 mod progress;
 mod refusals;
 mod settle;
+mod staleness;
 mod stores;
 mod warm_up;
 

@@ -2,6 +2,7 @@
 
 use super::ask::{ask, ask_patiently, reader};
 use super::progress::Progress;
+use super::staleness::Staleness;
 use crate::cluster::builtin::requests::{NewRows, Request};
 use crate::cluster::threads::in_parallel;
 use crate::error::{Error, Result};
@@ -44,6 +45,7 @@ pub fn watch(progress: &Progress, output: usize) -> Result<()> {
     let mut asked_ns = 0;
     let mut is_timed = true;
     let mut checked_activity = None;
+    let mut staleness = Staleness::new(progress, output);
     loop {
         let activity = progress.last_activity();
         let quiet_for = activity.elapsed();
@@ -58,12 +60,21 @@ pub fn watch(progress: &Progress, output: usize) -> Result<()> {
         if progress.is_over.load(Ordering::SeqCst) {
             return Ok(());
         }
+        // A poll that is left out counts as one that has found nothing new.
         let previous_ns = std::mem::replace(&mut asked_ns, run.now_ns());
-        if let Ok(Some(NewRows { rows, total })) = poll(progress, output)? {
-            period = Duration::from_nanos(progress.application.outputs[output].period_with(total));
-            let at_ns = run.now_ns();
-            let gap_ns = if is_timed { at_ns - previous_ns } else { 0 };
-            add_change(progress, output, Change { at_ns, gap_ns, rows });
+        if !staleness.take() {
+            continue;
+        }
+        match poll(progress, output)? {
+            Ok(Some(NewRows { rows, total })) => {
+                let period_ns = progress.application.outputs[output].period_with(total);
+                period = Duration::from_nanos(period_ns);
+                let at_ns = run.now_ns();
+                let gap_ns = if is_timed { at_ns - previous_ns } else { 0 };
+                add_change(progress, output, Change { at_ns, gap_ns, rows });
+            }
+            Ok(None) => {}
+            Err(_) => staleness.note_failure(),
         }
     }
 }
