@@ -14,56 +14,74 @@
 //! SQLite file. Its own turns must not count, or each poll would call for the next one.
 
 use crate::call::Call;
+use crate::watchers::Watchers;
+use std::task::Waker;
 
 pub struct Activity {
-    hosts: Vec<HostActivity>,
-    of_controller: u64,
+    /// For each host, its own activity together with that of the controller.
+    of_hosts: Vec<Count>,
+    total: Count,
+    is_observer: Vec<bool>,
 }
 
-#[derive(Clone, Default)]
-struct HostActivity {
-    count: u64,
-    is_observer: bool,
+#[derive(Default)]
+pub struct Count {
+    pub value: u64,
+    waiting: Watchers,
+}
+
+impl Count {
+    /// Wakes a thread when the count next grows.
+    pub fn watch(&self, waker: &Waker) {
+        self.waiting.add(Some(waker));
+    }
+
+    fn grow(&mut self) {
+        self.value += 1;
+        self.waiting.wake_all();
+    }
 }
 
 impl Activity {
     pub fn new(hosts: usize) -> Activity {
-        Activity { hosts: vec![HostActivity::default(); hosts], of_controller: 0 }
+        Activity {
+            of_hosts: (0..hosts).map(|_| Count::default()).collect(),
+            total: Count::default(),
+            is_observer: vec![false; hosts],
+        }
     }
 
     pub fn add_observer(&mut self, host: usize) {
-        self.hosts[host].is_observer = true;
+        self.is_observer[host] = true;
     }
 
     pub fn is_observer(&self, host: usize) -> bool {
-        self.hosts[host].is_observer
+        self.is_observer[host]
     }
 
     pub fn note_turn(&mut self, host: Option<usize>) {
         if let Some(host) = host.filter(|host| !self.is_observer(*host)) {
-            self.hosts[host].count += 1;
+            self.of_hosts[host].grow();
+            self.total.grow();
         }
     }
 
     pub fn note_reading_of_date(&mut self, call: &Call) {
-        if let Some(host) = call.host {
-            self.hosts[host].count += 1;
+        if call.host.is_some_and(|host| self.is_observer(host)) {
+            self.total.grow();
         }
     }
 
     /// Notes a call that changes a file or sends a signal. A host's call has counted with its turn.
     pub fn note_change(&mut self, call: &Call) {
         if call.host.is_none() {
-            self.of_controller += 1;
+            self.of_hosts.iter_mut().for_each(Count::grow);
+            self.total.grow();
         }
     }
 
     /// The count of the controller, together with that of one host or else of all.
-    pub fn count(&self, host: Option<usize>) -> u64 {
-        let of_hosts = match host {
-            Some(host) => self.hosts[host].count,
-            None => self.hosts.iter().map(|host| host.count).sum(),
-        };
-        self.of_controller + of_hosts
+    pub fn count(&self, host: Option<usize>) -> &Count {
+        host.map_or(&self.total, |host| &self.of_hosts[host])
     }
 }

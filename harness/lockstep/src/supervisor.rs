@@ -106,8 +106,11 @@ pub enum Answer {
     /// This host only reads files from now on, so its turns no longer count as activity.
     Observer(usize),
     /// The caller gets a count that grows whenever a fault or this host may have changed a file.
-    /// Without a host, it grows for any.
-    Activity(Option<usize>),
+    /// Without a host, it grows for any. The caller waits for as long as the count is the known one.
+    Activity {
+        host: Option<usize>,
+        known: Option<u64>,
+    },
 }
 
 /// Something that a program has done, and that others can see or that it has learnt from them.

@@ -190,7 +190,14 @@ impl World {
             }
             Answer::Stall(order) => return Ok(Outcome::Done(self.obey(order) as i64)),
             Answer::Observer(host) => self.activity.add_observer(host),
-            Answer::Activity(host) => return Ok(Outcome::Done(self.activity.count(host) as i64)),
+            Answer::Activity { host, known } => {
+                let count = self.activity.count(host);
+                if known != Some(count.value) {
+                    return Ok(Outcome::Done(count.value as i64));
+                }
+                count.watch(&self.threads[&call.thread].waker);
+                return Ok(Outcome::Blocked(OnSignal::KeepsWaiting));
+            }
             Answer::Resume(host) => self.resume_host(host),
             Answer::AwaitHalt => {
                 self.awaiting_halt.add(Some(&self.threads[&call.thread].waker));

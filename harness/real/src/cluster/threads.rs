@@ -54,6 +54,12 @@ pub fn sleep_until(time: Instant) {
     sleep(time.duration_since(Instant::now()));
 }
 
+/// The time from `elapsed` until the next multiple of a period, such as 30 ms for 120 ms and 50 ms.
+pub fn rest_of_period(elapsed: Duration, period: Duration) -> Duration {
+    let into_period_ns = elapsed.as_nanos().checked_rem(period.as_nanos()).unwrap_or(0);
+    period - Duration::from_nanos(into_period_ns as u64)
+}
+
 /// Polls until there is a value or the deadline has passed.
 pub fn poll_until<T>(deadline: Instant, mut poll: impl FnMut() -> Option<T>) -> Option<T> {
     loop {

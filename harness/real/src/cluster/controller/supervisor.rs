@@ -5,6 +5,7 @@ use crate::cluster::host::protocol::{End, Exit};
 use crate::cluster::node::instance::ENDS;
 use crate::cluster::node::{FAILURES_MAX, Node};
 use crate::cluster::run::Run;
+use crate::cluster::threads::rest_of_period;
 use crate::error::Error;
 use aftermath_core::hosts::{self, HostEnd};
 use std::sync::atomic::Ordering;
@@ -49,8 +50,7 @@ fn await_work(run: &Run, slow_period: Duration) {
     if ENDS.wait(timeout) {
         // The rest of the period limits how often a node that fails at once is restarted.
         let waited = begun.elapsed();
-        let into_period = Duration::from_nanos((waited.as_nanos() % period().as_nanos()) as u64);
-        sleep(period().saturating_sub(into_period).min(timeout.saturating_sub(waited)));
+        sleep(rest_of_period(waited, period()).min(timeout.saturating_sub(waited)));
     }
 }
 

@@ -34,7 +34,11 @@ pub enum Order {
     Observer(usize),
     /// Answers with a count that grows whenever a fault or this host may have changed a file, or
     /// without a host, whenever any may have. It also grows when an observer reads the date.
-    Activity(Option<usize>),
+    /// The answer waits for as long as the count is the known one.
+    Activity {
+        host: Option<usize>,
+        known: Option<u64>,
+    },
     /// Answers once a process has done something that is not simulated.
     AwaitRefusal,
     /// The load has started, and the clock of the plan stands at so many ns.

@@ -170,7 +170,7 @@ impl Supervisor for Faults {
             Order::DelayedSyncs(host) => return Ok(Answer::Number(self.disks[host].delayed)),
             Order::FailedSyncs(host) => return Ok(Answer::Number(self.disks[host].failed)),
             Order::Observer(host) => return Ok(Answer::Observer(host)),
-            Order::Activity(host) => return Ok(Answer::Activity(host)),
+            Order::Activity { host, known } => return Ok(Answer::Activity { host, known }),
             Order::StartDelay { fault, node } => return Ok(self.delays.start(fault, node, now_ns)),
             Order::EndDelay(fault) => return Ok(self.delays.end(fault, now_ns)),
             Order::Stalls(fault) => return Ok(Answer::Stall(StallOrder::Count { fault })),

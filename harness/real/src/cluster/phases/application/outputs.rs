@@ -57,14 +57,15 @@ pub fn watch(progress: &Progress, output: usize) -> Result<()> {
         } else {
             quiet_for.min(PAUSE_MAX)
         }));
+        if !staleness.take() {
+            // The polls that are left out here count as polls that have found nothing new.
+            staleness.await_and_take(period);
+            asked_ns = run.now_ns().saturating_sub(period.as_nanos() as u64);
+        }
         if progress.is_over.load(Ordering::SeqCst) {
             return Ok(());
         }
-        // A poll that is left out counts as one that has found nothing new.
         let previous_ns = std::mem::replace(&mut asked_ns, run.now_ns());
-        if !staleness.take() {
-            continue;
-        }
         match poll(progress, output)? {
             Ok(Some(NewRows { rows, total })) => {
                 let period_ns = progress.application.outputs[output].period_with(total);

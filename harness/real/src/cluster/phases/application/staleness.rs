@@ -15,52 +15,83 @@
 
 use super::ask::reader;
 use super::progress::Progress;
+use crate::cluster::node::Node;
+use crate::cluster::threads::rest_of_period;
 use crate::cluster::virtual_time::orders::Order;
 use aftermath_core::application::Source;
+use std::thread::sleep;
+use std::time::{Duration, Instant};
 
 pub struct Staleness {
-    /// Asks for the activity that can change the output; `None` if it can change without any.
-    question: Option<Order>,
-    /// The answer just before the last poll; `None` if that poll has failed.
+    changer: Changer,
+    /// The simulator's count of activity just before the last poll; `None` if that poll has failed.
     polled_at: Option<u64>,
+}
+
+/// Who must run for an output to change, apart from a fault.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Changer {
+    Host(usize),
+    AnyHost,
+    /// The output may change by itself, or no simulator can tell.
+    Unknown,
 }
 
 impl Staleness {
     pub fn new(progress: &Progress, output: usize) -> Staleness {
-        let run = progress.run;
-        let question = activity_behind(progress, output).filter(|_| run.spec.deterministic);
-        if question.is_some() {
-            Order::Observer(run.nodes.len() + reader(output)).give();
+        let changer = changer_of(progress, output);
+        if changer != Changer::Unknown {
+            Order::Observer(progress.run.nodes.len() + reader(output)).give();
         }
-        Staleness { question, polled_at: None }
+        Staleness { changer, polled_at: None }
     }
 
     /// Whether the output may have changed since the last poll began. If so, the caller must poll.
     pub fn take(&mut self) -> bool {
-        let Some(question) = &self.question else { return true };
-        let activity = question.give();
+        let Some(activity) = self.activity_other_than(None) else { return true };
         self.polled_at.replace(activity) != Some(activity)
+    }
+
+    /// Waits until the output may have changed, and then for the end of the present period. So the
+    /// next poll comes when it would if none had been left out. The caller must make that poll.
+    pub fn await_and_take(&mut self, period: Duration) {
+        let begun = Instant::now();
+        self.activity_other_than(self.polled_at);
+        sleep(rest_of_period(begun.elapsed(), period));
+        self.take();
     }
 
     /// Notes that the last poll has failed, and so has shown nothing.
     pub fn note_failure(&mut self) {
         self.polled_at = None;
     }
+
+    fn activity_other_than(&self, known: Option<u64>) -> Option<u64> {
+        match self.changer {
+            Changer::Host(host) => Some(Order::Activity { host: Some(host), known }.give()),
+            Changer::AnyHost => Some(Order::Activity { host: None, known }.give()),
+            Changer::Unknown => None,
+        }
+    }
 }
 
-fn activity_behind(progress: &Progress, output: usize) -> Option<Order> {
+fn changer_of(progress: &Progress, output: usize) -> Changer {
+    let run = progress.run;
+    if !run.spec.deterministic {
+        return Changer::Unknown;
+    }
     let output = &progress.application.outputs[output];
     match output.source {
         Source::Calls(_) => {
-            let name = output.nodes.first()?;
-            let stand_in = progress.run.nodes.iter().find(|node| node.name() == name)?;
-            Some(Order::Activity(Some(stand_in.host.number)))
+            let is_stand_in = |node: &&Node| output.nodes == [node.name()];
+            let stand_in = run.nodes.iter().find(is_stand_in);
+            stand_in.map_or(Changer::AnyHost, |node| Changer::Host(node.host.number))
         }
-        Source::Files(_) | Source::Sqlite { .. } => Some(Order::Activity(None)),
+        Source::Files(_) | Source::Sqlite { .. } => Changer::AnyHost,
         Source::Sql(_)
         | Source::Channel(_)
         | Source::Keys(_)
         | Source::Command(_)
-        | Source::Http { .. } => None,
+        | Source::Http { .. } => Changer::Unknown,
     }
 }
