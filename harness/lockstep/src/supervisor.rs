@@ -103,6 +103,11 @@ pub enum Answer {
     Resume(usize),
     /// The caller gets the answer to this order.
     Stall(StallOrder),
+    /// The caller gets the lowest id above `after` of a process of this host, or else 0.
+    NextProcess {
+        host: usize,
+        after: u32,
+    },
     /// This host only reads files from now on, so its turns no longer count as activity.
     Observer(usize),
     /// The caller gets a count that grows whenever a fault or this host may have changed a file.

@@ -189,6 +189,11 @@ impl World {
                 process.origin = Origin::Agent;
             }
             Answer::Stall(order) => return Ok(Outcome::Done(self.obey(order) as i64)),
+            Answer::NextProcess { host, after } => {
+                let of_host = self.processes.iter().filter(|(_, it)| it.host == Some(host));
+                let next = of_host.map(|(id, _)| id.id()).find(|id| *id as u32 > after);
+                return Ok(Outcome::Done(next.unwrap_or(0).into()));
+            }
             Answer::Observer(host) => self.activity.add_observer(host),
             Answer::Activity { host, known } => {
                 let count = self.activity.count(host);

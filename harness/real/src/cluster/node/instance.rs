@@ -3,6 +3,7 @@
 use crate::cluster::host::protocol::{self, End, Exit, Reply, Request, ScriptResult, Trace};
 use crate::cluster::host::{AgentProcess, Host};
 use crate::cluster::threads::{Bell, Lock};
+use crate::cluster::virtual_time::orders::Order;
 use crate::os::identity::Identity;
 use std::collections::BTreeMap;
 use std::fs::File;
@@ -37,7 +38,8 @@ pub struct Life {
 
 pub struct Instance {
     pub life: Arc<Life>,
-    is_simulated: bool,
+    /// The number of its host, if it runs in virtual time.
+    simulated_host: Option<usize>,
     /// The most CPU time that its processes were seen to have, ns.
     cpu_ns: AtomicU64,
     process: Lock<AgentProcess>,
@@ -74,7 +76,7 @@ impl Instance {
         let stdout = process.child.stdout.take().expect("it is piped");
         let instance = Arc::new(Instance {
             life,
-            is_simulated: host.config.is_simulated,
+            simulated_host: host.config.is_simulated.then_some(host.number),
             cpu_ns: AtomicU64::new(0),
             identity: Identity::of(process.child.id()),
             process: Lock::new(process),
@@ -227,16 +229,31 @@ impl Instance {
 
     /// The CPU time of its processes, ns. In virtual time /proc shows none, so it is not read.
     pub fn cpu_ns(&self) -> u64 {
-        if self.is_simulated {
+        if self.simulated_host.is_some() {
             return 0;
         }
         let now = self.identity.map_or(0, Identity::cpu_ns);
         self.cpu_ns.fetch_max(now, Ordering::SeqCst).max(now)
     }
 
-    /// Its processes, each after its parent.
+    /// Its processes, starting with the agent. In real time each comes after its parent.
     pub fn processes(&self) -> Vec<Identity> {
-        self.identity.map(Identity::family).unwrap_or_default()
+        let Some(agent) = self.identity else { return Vec::new() };
+        let Some(host) = self.simulated_host else { return agent.family() };
+        // The host may belong to a later instance by now.
+        if self.end().is_some() {
+            return Vec::new();
+        }
+        // Each read of /proc goes through the simulator, so only the host's own processes are read.
+        let mut processes = vec![agent];
+        let mut after = 0;
+        while let id @ 1.. = (Order::NextProcess { host, after }).give() as u32 {
+            if id != agent.number {
+                processes.extend(Identity::of(id));
+            }
+            after = id;
+        }
+        processes
     }
 }
 

@@ -30,6 +30,11 @@ pub enum Order {
     PeerBytes,
     DelayedSyncs(usize),
     FailedSyncs(usize),
+    /// Answers with the lowest id above `after` of a process of this host, or else with 0.
+    NextProcess {
+        host: usize,
+        after: u32,
+    },
     /// This host does nothing but read files from now on.
     Observer(usize),
     /// Answers with a count that grows whenever a fault or this host may have changed a file, or

@@ -169,6 +169,7 @@ impl Supervisor for Faults {
             Order::PeerBytes => return Ok(bytes(&|from, to| from.max(to) < self.nodes)),
             Order::DelayedSyncs(host) => return Ok(Answer::Number(self.disks[host].delayed)),
             Order::FailedSyncs(host) => return Ok(Answer::Number(self.disks[host].failed)),
+            Order::NextProcess { host, after } => return Ok(Answer::NextProcess { host, after }),
             Order::Observer(host) => return Ok(Answer::Observer(host)),
             Order::Activity { host, known } => return Ok(Answer::Activity { host, known }),
             Order::StartDelay { fault, node } => return Ok(self.delays.start(fault, node, now_ns)),
