@@ -71,13 +71,17 @@ pub fn poll_until<T>(deadline: Instant, mut poll: impl FnMut() -> Option<T>) -> 
     }
 }
 
-/// Does something for each item, in a thread each, and returns the results in order.
+/// Does something for all items at the same time, and returns the results in order. The calling
+/// thread takes the last item, because a new thread is costly in virtual time.
 pub fn in_parallel<T: Send, R: Send>(
     items: impl IntoIterator<Item = T>,
     work: impl Fn(T) -> R + Sync,
 ) -> Vec<R> {
+    let mut items = Vec::from_iter(items);
+    let last = items.pop();
     std::thread::scope(|scope| {
         let threads: Vec<_> = items.into_iter().map(|item| scope.spawn(|| work(item))).collect();
-        threads.into_iter().map(|thread| thread.join().expect("no panic")).collect()
+        let last = last.map(&work);
+        threads.into_iter().map(|thread| thread.join().expect("no panic")).chain(last).collect()
     })
 }
