@@ -28,8 +28,8 @@ pub fn run_part() {
         Some(protocol::AGENT) => agent::main(),
         Some(fence::PART) => fence::main(arguments),
         Some(client::PART) => client::main(),
-        Some(server::READY) => server::ready(),
-        Some(server::SETUP) => server::set_up(),
+        Some(server::READY) => server::own_name().and_then(|name| server::ready(&name)),
+        Some(server::SETUP) => server::own_name().and_then(|name| server::set_up(&name)),
         Some(server::STAND_IN) => server::stand_in(),
         _ => return,
     };

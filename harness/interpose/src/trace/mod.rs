@@ -10,6 +10,7 @@
 //! | `syncs` | the calls that make files durable |
 //! | `changes` | the writes that are syncs too, and the calls that cut files |
 //! | `clock`, `vdso`, `waits` | a clock of the processes' own: its value, reading it, waiting for it |
+//! | `fork` | starting a process without loading a program |
 //! | `step/` | the means for a tracer that runs one thread at a time, in virtual time |
 
 #![allow(clippy::disallowed_types, clippy::disallowed_methods, reason = "it runs in real time")]
@@ -17,6 +18,7 @@
 mod changes;
 mod clock;
 mod filter;
+mod fork;
 #[cfg(all(target_arch = "x86_64", target_env = "gnu"))]
 pub mod step;
 mod syncs;
@@ -28,6 +30,7 @@ mod waits;
 pub use changes::{Cut, SynchronousWrite};
 pub use clock::Clock;
 pub use filter::Watch;
+pub use fork::fork;
 pub use syncs::{Begun, Scope, SyncCall};
 pub use threads::Observer;
 

@@ -20,10 +20,10 @@
 //! | `faults/` | injects and heals faults |
 //! | `validity` | finds signs that a run has tested less than it seems to |
 //! | `run` | the state that the threads of the controller share |
+//! | `agent/` | the inside of a host |
 //! | `builtin/` | aftermath's own programs inside hosts, such as the client of an application |
 //! | `node/`, `client/` | the controller's side of a node and of a client |
 //! | `network/` | the links between the hosts, and the switch |
-//! | `agent/` | the inside of a host |
 //! | `virtual_time/` | the simulator around the controller of a deterministic run |
 //! | `protocols/` | names the requests and replies on a connection |
 //! | `host/` | what nodes and clients have in common |

@@ -2,7 +2,9 @@
 //! probes for the controller. When it exits, the kernel kills all processes of the host.
 //!
 //! If a fault of the node's disk or clock needs a tracer, `traced` runs one as a thread of the agent.
+//! `shortcuts` runs aftermath's own programs without a shell.
 
+mod shortcuts;
 mod traced;
 
 use super::host::log::Log;
@@ -64,7 +66,7 @@ pub fn main() -> io::Result<()> {
     if agent.config.is_client {
         unshare(CloneFlags::CLONE_NEWIPC)?;
         agent.enter()?;
-        let client = agent.spawn(&mut agent.shell(&agent.config.start))?;
+        let client = agent.start(agent.shell(&agent.config.start))?;
         std::process::exit(match agent.reap_until(client) {
             Exit::Status(status) => status,
             Exit::Signal(signal) => 128 + signal,
@@ -101,7 +103,7 @@ impl Agent {
             Some(trace) => _ = self.traced.set(Traced::start(&self.config, trace)?),
             None => {}
         }
-        let start = self.spawn(&mut self.logged_shell(&self.config.start))?;
+        let start = self.start(self.logged_shell(&self.config.start))?;
         reply(&Reply::Started);
         let agent = Arc::clone(self);
         thread::spawn(move || agent.serve());
@@ -124,6 +126,17 @@ impl Agent {
         let mut command = self.shell(script);
         command.stdin(Stdio::null()).stdout(io::stderr());
         command
+    }
+
+    /// Starts the program of the host, for which `shell` would run the script.
+    fn start(&self, mut shell: Command) -> io::Result<Pid> {
+        // A tracer follows only the commands that it has started.
+        if self.traced.get().is_none()
+            && let Some(started) = shortcuts::start(&self.config)
+        {
+            return started;
+        }
+        self.spawn(&mut shell)
     }
 
     fn spawn(&self, command: &mut Command) -> io::Result<Pid> {
@@ -216,6 +229,9 @@ impl Agent {
         timeout: Duration,
         is_probe: bool,
     ) -> io::Result<ScriptResult> {
+        if let Some(result) = shortcuts::run(&self.config.name, script, timeout, is_probe) {
+            return Ok(result);
+        }
         let mut command = self.logged_shell(script);
         let errors = Log::default();
         let (copied, all_copied) = channel::<()>();

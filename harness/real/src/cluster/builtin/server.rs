@@ -19,27 +19,25 @@ const TRIES_FOR: Duration = Duration::from_secs(2);
 const ATTEMPT_TIMEOUT: Duration = Duration::from_secs(2);
 const RETRY: Duration = Duration::from_millis(20);
 
-/// The node in which this process runs.
-struct Own {
-    name: String,
-    role: Role,
-    server: Server,
+/// The name of the node in which this process runs.
+pub fn own_name() -> io::Result<String> {
+    std::env::var("NAME").map_err(|_| not_in_recipe())
 }
 
-fn own() -> io::Result<Own> {
+fn role_and_server(name: &str) -> io::Result<(Role, Server)> {
     let spec = description::read()?;
-    let name = std::env::var("NAME").map_err(io::Error::other)?;
-    let role = spec.nodes().find(|(node, _)| *node == name).map(|(_, role)| role.clone());
-    match role.and_then(|role| Some((role.server.clone()?, role))) {
-        Some((server, role)) => Ok(Own { name, role, server }),
-        None => Err(io::Error::other("only the scripts of a server's recipe can run this")),
-    }
+    let (_, role) = spec.nodes().find(|(node, _)| node == name).ok_or_else(not_in_recipe)?;
+    Ok((role.clone(), role.server.clone().ok_or_else(not_in_recipe)?))
 }
 
-/// Succeeds once the server answers in its protocol.
-pub fn ready() -> io::Result<()> {
-    let Own { name, server, .. } = own()?;
-    let mut connector = to_server(&name, &server, &description::context(ATTEMPT_TIMEOUT));
+fn not_in_recipe() -> io::Error {
+    io::Error::other("only the scripts of a server's recipe can run this")
+}
+
+/// Succeeds once the server of this node answers in its protocol.
+pub fn ready(name: &str) -> io::Result<()> {
+    let (_, server) = role_and_server(name)?;
+    let mut connector = to_server(name, &server, &description::context(ATTEMPT_TIMEOUT));
     let begun = Instant::now();
     loop {
         match connector.ping() {
@@ -49,13 +47,14 @@ pub fn ready() -> io::Result<()> {
     }
 }
 
-/// Applies the schema of the server, and creates its topics.
-pub fn set_up() -> io::Result<()> {
-    let Own { name, role, server } = own()?;
+/// Applies the schema of the server of this node, and creates its topics.
+pub fn set_up(name: &str) -> io::Result<()> {
+    let (role, server) = role_and_server(name)?;
     let context = description::context(Duration::from_nanos(role.ready_within_ns));
-    to_server(&name, &server, &context).set_up()
+    to_server(name, &server, &context).set_up()
 }
 
 pub fn stand_in() -> io::Result<()> {
-    run_stand_in(&own()?.server)
+    let (_, server) = role_and_server(&own_name()?)?;
+    run_stand_in(&server)
 }
