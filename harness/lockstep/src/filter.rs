@@ -47,6 +47,11 @@ pub const FILTER: Filter = Filter {
         (SYS_msync, 2, BPF_JSET, MS_SYNC),
         (SYS_rt_sigaction, 0, BPF_JEQ, SIGSEGV),
     ],
+    // Runtimes ask these of most files that they open.
+    allowed_commands: &[
+        (SYS_fcntl, &[F_GETFD as c_long, F_SETFD as c_long, F_GETFL as c_long]),
+        (SYS_ioctl, &[TCGETS as c_long, FIOCLEX as c_long, FIONCLEX as c_long]),
+    ],
     // Many kernels and containers lack these, and a program does the same without them. Other
     // optional calls stop, so that the result can name them.
     missing: &[SYS_rseq, SYS_openat2, SYS_perf_event_open, SYS_userfaultfd],

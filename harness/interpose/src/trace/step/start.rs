@@ -36,6 +36,8 @@ pub struct Filter {
     pub allowed: &'static [c_long],
     /// Calls that are allowed unless the argument at an index passes a BPF test against a value.
     pub allowed_unless: &'static [(c_long, u32, u32, c_int)],
+    /// Calls that are allowed if their second argument, a command, is one of these.
+    pub allowed_commands: &'static [(c_long, &'static [c_long])],
     /// Calls that fail with `ENOSYS`.
     pub missing: &'static [c_long],
 }
@@ -48,6 +50,10 @@ impl Filter {
         program.extend(rule(self.allowed, &[allow]));
         for (number, argument, test, value) in self.allowed_unless {
             let body = [load(ARGS + 8 * argument), jump(*test, *value as u32, 0, 1), stop, allow];
+            program.extend(rule(&[*number], &body));
+        }
+        for (number, commands) in self.allowed_commands {
+            let body = [&[load(ARGS + 8)], &rule(commands, &[allow])[..], &[stop]].concat();
             program.extend(rule(&[*number], &body));
         }
         program.extend(rule(self.missing, &[answer(SECCOMP_RET_ERRNO | ENOSYS as u32)]));
