@@ -11,6 +11,7 @@ use crate::files::{self, Files};
 use crate::rows;
 use aftermath_core::application::{Output, Row, Source, Store};
 use aftermath_core::servers::Holdings;
+use rusqlite::config::DbConfig;
 use rusqlite::fallible_iterator::FallibleIterator;
 use rusqlite::types::ValueRef;
 use rusqlite::{Batch, Connection};
@@ -168,6 +169,9 @@ impl PrivateCopy {
         let settings =
             "pragma locking_mode = exclusive; pragma synchronous = off; pragma query_only = on";
         connection.execute_batch(settings).map_err(io::Error::other)?;
+        // The copy is removed when it is closed, so moving its log into it would be wasted work.
+        let no_checkpoint = DbConfig::SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE;
+        connection.set_db_config(no_checkpoint, true).map_err(io::Error::other)?;
         Ok(PrivateCopy { snapshot, connection, _folder: folder })
     }
 }
