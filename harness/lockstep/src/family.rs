@@ -82,9 +82,12 @@ impl World {
 
     /// After `execve`, the calling thread is the only one, and has the id of its process.
     pub fn replace_program(&mut self, id: Tracee) -> Result<()> {
+        // The watchdog's signal stays pending, and must not be taken for a pause.
+        let interruption = self.thread(id).interruption;
         let id = self.thread(id).process;
         self.process(id).threads.clone().into_iter().for_each(|old| self.remove_thread(old));
         self.add_thread(id, id)?;
+        self.thread(id).interruption = interruption;
         let process = self.process(id);
         process.fault_handler = None;
         process.files.retain(|fd, _| fs::read_link(id.file(&format!("fd/{fd}"))).is_ok());

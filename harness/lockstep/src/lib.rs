@@ -22,7 +22,7 @@
 //! | `delay`, `stalls`, `stalling` | delaying one thread or one message |
 //! | `preemption` | drawing the calls at which threads are stalled |
 //! | `footprint` | which files the programs use |
-//! | `watchdog`, `cores` | the two parts that live in real time |
+//! | `watchdog`, `stretch`, `cores` | the parts that live in real time |
 
 #![cfg(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
 #![allow(non_upper_case_globals, reason = "libc's names of system calls")]
@@ -57,6 +57,7 @@ mod stalling;
 mod stalls;
 mod stops;
 mod stream;
+mod stretch;
 mod supervisor;
 mod tap;
 mod thread;

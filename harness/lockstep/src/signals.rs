@@ -36,7 +36,7 @@ impl World {
             let Some(thread) = self.threads.get_mut(id) else { continue };
             thread.pending = id.pending_signals(false)?;
             // The watchdog's signal comes at no fixed time, so it must have no effect on the run.
-            if thread.is_interrupted {
+            if thread.interruption.is_some() {
                 thread.pending &= !bit(SIGSTOP);
             }
             all |= thread.pending;

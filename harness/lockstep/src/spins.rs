@@ -18,9 +18,6 @@ use aftermath_interpose::trace::step::{Registers, Stop, Tracee};
 use libc::SIGTRAP;
 use std::collections::BTreeSet;
 
-/// The most instructions that a round may have. A short loop of a shell script has over 5,000.
-const ROUND_MAX: usize = 20_000;
-
 /// How long a thread is parked at first. The time doubles while it goes on spinning.
 const FIRST_PAUSE_NS: i64 = 50 * MICROSECOND;
 
@@ -50,11 +47,12 @@ struct Stepper<'a> {
 impl World {
     /// Parks a thread that the watchdog has interrupted, if its loop has no effect.
     pub fn look_for_spin(&mut self, id: Tracee) -> Result<Stepped> {
+        let round_max = self.thread(id).interruption.take().unwrap_or(0);
         // The kernel would restart an interrupted call with the first step.
         if self.thread(id).registers.orig_rax != u64::MAX {
             return Ok(Stepped::Free);
         }
-        self.step_with(id, |stepper| stepper.find_spin())
+        self.step_with(id, |stepper| stepper.find_spin(round_max))
     }
 
     /// Starts the turn of a thread. If it is parked, it makes one to two rounds of its loop.
@@ -116,13 +114,13 @@ impl World {
 
 impl Stepper<'_> {
     /// Proves that the thread is in a loop without effect, and moves it to the canonical place.
-    fn find_spin(&mut self) -> Result<Option<Spin>> {
+    fn find_spin(&mut self, round_max: usize) -> Result<Option<Spin>> {
         // The interruption may have come in the middle of an instruction, such as `rep movsb`.
         if !self.step()? {
             return Ok(None);
         }
         // Reading all memory is slow, so the registers are compared first.
-        let Some(round) = self.record_round()? else { return Ok(None) };
+        let Some(round) = self.record_round(round_max)? else { return Ok(None) };
         let Some(before) = self.other_state() else { return Ok(None) };
         let has_no_effect = self.repeat(&round, round.len())? && self.other_state() == Some(before);
         if has_no_effect && self.repeat(&round, canonical_index(&round))? {
@@ -152,9 +150,9 @@ impl Stepper<'_> {
     }
 
     /// The places through which the thread goes until it is back at its present one.
-    fn record_round(&mut self) -> Result<Option<Vec<Place>>> {
+    fn record_round(&mut self, round_max: usize) -> Result<Option<Vec<Place>>> {
         let mut round = vec![self.place];
-        while round.len() <= ROUND_MAX && self.step()? {
+        while round.len() <= round_max && self.step()? {
             if self.place == round[0] {
                 return Ok(Some(round));
             }

@@ -74,6 +74,7 @@ impl World {
                 Stepped::Parked => return Ok(false),
                 Stepped::Stopped(stop) => stop,
                 Stepped::Free => {
+                    self.watchdog.before_free_run();
                     id.resume(std::mem::take(&mut signal))?;
                     self.next_stop(id, may_end_others)?
                 }
@@ -90,7 +91,7 @@ impl World {
                         return Ok(true);
                     }
                 }
-                Stop::Signal(SIGSTOP) if std::mem::take(&mut self.thread(id).is_interrupted) => {
+                Stop::Signal(SIGSTOP) if self.thread(id).interruption.is_some() => {
                     stepped = self.look_for_spin(id)?;
                 }
                 Stop::Cloned => return self.adopt_child(id).map(|()| false),
@@ -122,15 +123,15 @@ impl World {
     fn postpone_if_interrupted(&mut self, id: Tracee) -> Result<bool> {
         let thread = self.thread(id);
         // SIGCONT discards a pending SIGSTOP.
-        thread.is_interrupted =
-            thread.is_interrupted && id.pending_signals(false)? & bit(SIGSTOP) != 0;
-        if thread.is_interrupted {
-            let registers = &mut thread.registers;
-            registers.rip -= SYSCALL_BYTES;
-            registers.rax = std::mem::replace(&mut registers.orig_rax, u64::MAX);
-            id.set_registers(registers)?;
+        if thread.interruption.is_none() || id.pending_signals(false)? & bit(SIGSTOP) == 0 {
+            thread.interruption = None;
+            return Ok(false);
         }
-        Ok(thread.is_interrupted)
+        let registers = &mut thread.registers;
+        registers.rip -= SYSCALL_BYTES;
+        registers.rax = std::mem::replace(&mut registers.orig_rax, u64::MAX);
+        id.set_registers(registers)?;
+        Ok(true)
     }
 
     /// Waits until a thread that runs has stopped.
@@ -144,7 +145,9 @@ impl World {
             }
             let Stop::Ended(status) = stop else {
                 let report = self.watchdog.after_stop();
-                self.thread(id).is_interrupted |= report.has_interrupted;
+                if report.interruption.is_some() {
+                    self.thread(id).interruption = report.interruption;
+                }
                 return report.finding.map_or(Ok(stop), |what| Err(Failure::Refused(what)));
             };
             self.ended.insert(stopped, status);

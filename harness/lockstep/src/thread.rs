@@ -34,8 +34,9 @@ pub struct Thread {
     pub last_call_ns: i64,
     /// Its unscheduled calls since the last other call that stopped.
     pub unscheduled_calls: u32,
-    /// Whether the watchdog has sent it a signal that it has not taken yet.
-    pub is_interrupted: bool,
+    /// Set while it has not taken a signal from the watchdog, to the most instructions of a round
+    /// that the look at its loop should find.
+    pub interruption: Option<usize>,
     /// Set while it is parked in a loop.
     pub spin: Option<Spin>,
     pub pace: Pace,
@@ -114,7 +115,7 @@ impl Thread {
             idle_calls: 0,
             last_call_ns: 0,
             unscheduled_calls: 0,
-            is_interrupted: false,
+            interruption: None,
             spin: None,
             pace: Pace::default(),
             core: None,

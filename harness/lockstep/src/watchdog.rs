@@ -7,20 +7,21 @@
 #![allow(clippy::disallowed_methods, reason = "it runs in real time")]
 
 use crate::cores::Cores;
+use crate::stretch::{CpuTime, Stretch};
 use crate::watchers::lock;
 use crate::{filter, procfs};
 use aftermath_interpose::trace::step::Tracee;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-const PERIOD: Duration = Duration::from_millis(250);
+/// The time between two glances at the running thread. Most only find that it has stopped since.
+const GLANCE: Duration = Duration::from_millis(10);
+
+/// The glances in a period, at the end of which the turn and the choice of the core are checked.
+const GLANCES_PER_PERIOD: u32 = 25;
 
 /// The CPU time that one turn may take, s.
 const SPINS_AFTER: u64 = 10;
-
-/// The CPU time that a thread may spend in its own code without a stop before it is interrupted,
-/// ms. It doubles with each interruption in a turn, because looking for a spin takes time too.
-const INTERRUPTS_AFTER: u64 = 100;
 
 /// SIGCONT in a set of signals, as /proc lists them.
 const SIGCONT_BIT: u64 = 1 << (libc::SIGCONT - 1);
@@ -37,6 +38,8 @@ struct State {
     stops: u64,
     /// The thread whose turn it is, and its process.
     running: Option<(Tracee, Tracee)>,
+    /// Whether that thread runs its own code, and is neither stopped nor made to do something.
+    is_free: bool,
     report: Report,
     core: Option<usize>,
 }
@@ -46,33 +49,19 @@ struct State {
 pub struct Report {
     /// What the thread did that ends the run.
     pub finding: Option<String>,
-    /// Whether the thread was sent SIGSTOP for a look at its loop. It may have stopped for another
-    /// reason first, and then that signal is still pending.
-    pub has_interrupted: bool,
+    /// Set if the thread was sent SIGSTOP for a look at its loop, to the most instructions of a
+    /// round that the look should find. It may have stopped for another reason first, and then that
+    /// signal is still pending.
+    pub interruption: Option<usize>,
 }
 
-/// The time for which a thread has run since its last stop.
+/// What is known of the present turn from earlier periods.
 #[derive(Default)]
-struct Stretch {
-    /// The number of that stop.
-    stop: u64,
-    user_ms_before: u64,
-    allowed_ms: u64,
-}
-
-impl Stretch {
-    /// Takes the user time of the running thread, and returns whether it should be interrupted.
-    fn is_too_long(&mut self, stop: u64, user_ms: u64) -> bool {
-        if self.stop != stop {
-            self.stop = stop;
-            self.user_ms_before = user_ms;
-        }
-        let is_too_long = user_ms.saturating_sub(self.user_ms_before) >= self.allowed_ms;
-        if is_too_long {
-            self.allowed_ms *= 2;
-        }
-        is_too_long
-    }
+struct Turn {
+    number: u64,
+    cpu_ms_before: u64,
+    /// The periods in a row at whose end its thread was asleep or dead.
+    sleeps: u32,
 }
 
 impl Watchdog {
@@ -90,62 +79,89 @@ impl Watchdog {
         let state = &mut *lock(&self.0);
         state.turns += 1;
         state.running = running;
+        state.is_free = false;
         state.core
+    }
+
+    /// Learns that the running thread is about to go on with its own code. Only then may it be
+    /// interrupted, because the tracer expects no signal while it has the thread make a call.
+    pub fn before_free_run(&self) {
+        lock(&self.0).is_free = true;
     }
 
     /// Learns that the running thread has stopped.
     pub fn after_stop(&self) -> Report {
         let state = &mut *lock(&self.0);
         state.stops += 1;
+        state.is_free = false;
         std::mem::take(&mut state.report)
     }
 
     fn patrol(&self, mut cores: Cores) -> ! {
-        let mut turn = 0;
-        let mut ticks_before = 0;
-        let mut sleeps = 0;
+        let mut turn = Turn::default();
         let mut stretch = Stretch::default();
         loop {
-            std::thread::sleep(PERIOD);
+            for _ in 0..GLANCES_PER_PERIOD {
+                std::thread::sleep(GLANCE);
+                lock(&self.0).interrupt_long_stretch(&mut stretch);
+            }
             cores.reconsider();
             let state = &mut *lock(&self.0);
             state.core = Some(cores.chosen);
-            let Some((thread, process)) = state.running else { continue };
-            let stat = procfs::read(thread, "stat");
-            let Some((_, fields)) = stat.rsplit_once(") ") else { continue };
-            let mut times = fields.split(' ').skip(11).flat_map(str::parse::<u64>);
-            let user_ticks = times.next().unwrap_or(0);
-            let ticks = user_ticks + times.next().unwrap_or(0);
-            let ticks_per_s = rustix::param::clock_ticks_per_second();
-            let user_ms = user_ticks * 1000 / ticks_per_s;
-            if turn != state.turns {
-                turn = state.turns;
-                ticks_before = ticks;
-                sleeps = 0;
-                // Another thread may have the turn now, although none has stopped in between.
-                stretch.user_ms_before = user_ms;
-                stretch.allowed_ms = INTERRUPTS_AFTER;
-            }
-            sleeps = if fields.starts_with(['S', 'Z']) { sleeps + 1 } else { 0 };
-            assert!(sleeps < 20 * SLEEPS_MAX, "a traced process was killed from outside the run");
-            if ticks.saturating_sub(ticks_before) / ticks_per_s >= SPINS_AFTER {
-                state.report.finding = Some(format!(
-                    "spins: one thread used {SPINS_AFTER} s of CPU time without waiting or reading \
-                     the clock, in a loop that cannot be preempted repeatably"
-                ));
-            } else if let Some(call) =
-                (sleeps >= SLEEPS_MAX).then(|| blocking_call(thread)).flatten()
-            {
-                state.report.finding =
-                    Some(format!("waits in {call}, where waiting is not simulated"));
-            } else if stretch.is_too_long(state.stops, user_ms) && !would_lose_sigcont(thread) {
-                state.report.has_interrupted = true;
-            } else {
-                continue;
-            }
+            state.end_endless_turn(&mut turn);
+        }
+    }
+}
+
+impl State {
+    fn interrupt_long_stretch(&mut self, stretch: &mut Stretch) {
+        if !stretch.goes_on(self.turns, self.stops) || !self.is_free {
+            return;
+        }
+        let Some((thread, process)) = self.running else { return };
+        let Some((_, cpu_time)) = state_and_time(thread) else { return };
+        if let Some(round_max) = stretch.measure(cpu_time)
+            && !would_lose_sigcont(thread)
+        {
+            self.report.interruption = Some(round_max);
+            self.is_free = false;
             let _ = thread.signal(process, libc::SIGSTOP);
         }
     }
+
+    fn end_endless_turn(&mut self, turn: &mut Turn) {
+        let Some((thread, process)) = self.running else { return };
+        let Some((state, cpu_time)) = state_and_time(thread) else { return };
+        let cpu_ms = cpu_time.user_ms + cpu_time.system_ms;
+        if turn.number != self.turns {
+            *turn = Turn { number: self.turns, cpu_ms_before: cpu_ms, sleeps: 0 };
+        }
+        turn.sleeps = if matches!(state, 'S' | 'Z') { turn.sleeps + 1 } else { 0 };
+        assert!(turn.sleeps < 20 * SLEEPS_MAX, "a traced process was killed from outside the run");
+        if cpu_ms.saturating_sub(turn.cpu_ms_before) / 1000 >= SPINS_AFTER {
+            self.report.finding = Some(format!(
+                "spins: one thread used {SPINS_AFTER} s of CPU time without waiting or reading \
+                 the clock, in a loop that cannot be preempted repeatably"
+            ));
+        } else if turn.sleeps >= SLEEPS_MAX
+            && let Some(call) = blocking_call(thread)
+        {
+            self.report.finding = Some(format!("waits in {call}, where waiting is not simulated"));
+        } else {
+            return;
+        }
+        let _ = thread.signal(process, libc::SIGSTOP);
+    }
+}
+
+/// The letter for the state of a thread, such as `S` if it sleeps, and its CPU time.
+fn state_and_time(thread: Tracee) -> Option<(char, CpuTime)> {
+    let stat = procfs::read(thread, "stat");
+    let (_, fields) = stat.rsplit_once(") ")?;
+    let ticks_per_s = rustix::param::clock_ticks_per_second();
+    let ticks = fields.split(' ').skip(11).flat_map(str::parse::<u64>);
+    let mut times = ticks.map(|ticks| ticks * 1000 / ticks_per_s);
+    Some((fields.chars().next()?, CpuTime { user_ms: times.next()?, system_ms: times.next()? }))
 }
 
 /// Whether SIGCONT is pending for a thread or its process. Sending SIGSTOP would discard it.
