@@ -12,7 +12,7 @@
 //! | `schedule`, `stops` | who runs next; running a thread to its next stop |
 //! | `changes`, `pace`, `pacing` | saving CPU time: between turns, and in loops that achieve nothing |
 //! | `activity` | telling the controller whether files may have changed |
-//! | `spins`, `memory` | preempting a thread that makes no system call |
+//! | `spins`, `place`, `memory`, `writes` | preempting a thread that makes no system call |
 //! | `family`, `signals`, `timers`, `time`, `counter` | births and deaths; signals; timers; clocks |
 //! | `reaping` | ending hosts so that their CPU time is counted |
 //! | `hand_over` | stopping a run for good, so that a debugger can attach |
@@ -44,6 +44,7 @@ mod memory;
 mod notes;
 mod pace;
 mod pacing;
+mod place;
 mod points;
 mod preemption;
 mod procfs;
@@ -66,6 +67,7 @@ mod timers;
 mod watchdog;
 mod watchers;
 mod world;
+mod writes;
 
 pub use aftermath_service::network::{Network, Unsent};
 pub use delay::{Delay, StallOrder};

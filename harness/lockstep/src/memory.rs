@@ -1,8 +1,14 @@
-//! A hash of all memory that a process can change, which shows whether a loop has an effect.
+//! A hash of all memory that a loop can change, which shows whether it has an effect.
+//!
+//! A server may have hundreds of megabytes, and a spin touches a few words. So only those are read
+//! if [`crate::writes`] knows each instruction of the loop, and otherwise all memory is.
 
+use crate::place::Place;
 use crate::procfs;
+use crate::writes::{INSTRUCTION_BYTES, WRITTEN_BYTES, Written, written_by};
 use aftermath_core::hash::TraceHash;
 use aftermath_interpose::trace::step::Tracee;
+use std::collections::BTreeSet;
 use std::fs::File;
 use std::hash::Hasher;
 use std::io;
@@ -17,9 +23,47 @@ const ENTRIES: u64 = 8192;
 /// The bits of an entry which say that its page is in memory or in swap.
 const IS_USED: u64 = 0b11 << 62;
 
+/// The memory that a thread may write while it goes through the places of a round.
+pub enum Reach {
+    /// The [`WRITTEN_BYTES`] from each of these addresses on.
+    Only(BTreeSet<u64>),
+    All,
+}
+
+impl Reach {
+    pub fn of(thread: Tracee, round: &[Place]) -> Reach {
+        let mut addresses = BTreeSet::new();
+        for place in round {
+            let mut code = [0; INSTRUCTION_BYTES];
+            if thread.read_bytes(place.address, &mut code).is_err() {
+                return Reach::All;
+            }
+            match written_by(&code, place) {
+                Written::Nothing => {}
+                Written::At(address) => _ = addresses.insert(address),
+                Written::Anywhere => return Reach::All,
+            }
+        }
+        // An operand may lie so near the end of a mapping that not all bytes after it can be read.
+        let only = Reach::Only(addresses);
+        if only.hash(thread).is_ok() { only } else { Reach::All }
+    }
+
+    pub fn hash(&self, thread: Tracee) -> io::Result<u64> {
+        let Reach::Only(addresses) = self else { return hash_all(thread) };
+        let mut hash = TraceHash::default();
+        let mut bytes = [0; WRITTEN_BYTES];
+        for address in addresses {
+            thread.read_bytes(*address, &mut bytes)?;
+            hash.write(&bytes);
+        }
+        Ok(hash.finish())
+    }
+}
+
 /// Hashes the writable pages of a thread's process. Runtimes reserve gigabytes that they never
 /// touch, so only the pages in use are read.
-pub fn hash(thread: Tracee) -> io::Result<u64> {
+fn hash_all(thread: Tracee) -> io::Result<u64> {
     let pagemap = File::open(thread.file("pagemap"))?;
     let maps = procfs::read(thread, "maps");
     if maps.is_empty() {

@@ -10,11 +10,12 @@
 //! such turn ends at a place that the seed draws, so a loop that takes a lock cannot keep it.
 
 use crate::call::{MICROSECOND, MILLISECOND, Outcome, Result};
-use crate::memory;
+use crate::memory::Reach;
+use crate::place::Place;
 use crate::signals::{actions, bit};
 use crate::thread::{Spin, Stepped};
 use crate::world::World;
-use aftermath_interpose::trace::step::{Registers, Stop, Tracee};
+use aftermath_interpose::trace::step::{Stop, Tracee};
 use libc::SIGTRAP;
 use std::collections::BTreeSet;
 
@@ -27,12 +28,6 @@ const STEP_NS: i64 = 10 * MICROSECOND;
 
 /// A thread polls if it has made this many unscheduled calls in a row, such as `stat`.
 const UNSCHEDULED_MAX: u32 = 10_000;
-
-/// The processor sets this flag when an instruction is interrupted. Programs cannot see it.
-const RESUME_FLAG: u64 = 1 << 16;
-
-/// The general registers of a thread, starting with its instruction pointer.
-type Place = [u64; 20];
 
 /// Single-steps a thread for as long as its instructions stay out of the kernel.
 struct Stepper<'a> {
@@ -89,7 +84,7 @@ impl World {
         }
         let blocked = id.blocked_signals()?;
         id.block_signals(blocked & !bit(SIGTRAP))?;
-        let place = place_of(&self.thread(id).registers);
+        let place = Place::of(&self.thread(id).registers);
         let mut stepper =
             Stepper { world: self, id, place, checked: BTreeSet::new(), other_stop: None };
         let spin = steps(&mut stepper)?;
@@ -119,10 +114,12 @@ impl Stepper<'_> {
         if !self.step()? {
             return Ok(None);
         }
-        // Reading all memory is slow, so the registers are compared first.
         let Some(round) = self.record_round(round_max)? else { return Ok(None) };
-        let Some(before) = self.other_state() else { return Ok(None) };
-        let has_no_effect = self.repeat(&round, round.len())? && self.other_state() == Some(before);
+        // A second round that passes the same places writes to the same addresses.
+        let reach = Reach::of(self.id, &round);
+        let Some(before) = self.other_state(&reach) else { return Ok(None) };
+        let has_no_effect =
+            self.repeat(&round, round.len())? && self.other_state(&reach) == Some(before);
         if has_no_effect && self.repeat(&round, canonical_index(&round))? {
             Ok(Some(Spin { instructions: round.len(), pause_ns: FIRST_PAUSE_NS }))
         } else {
@@ -172,13 +169,13 @@ impl Stepper<'_> {
     }
 
     /// The vector registers of the thread and a hash of its memory, if both can be read.
-    fn other_state(&self) -> Option<(Vec<u8>, u64)> {
-        Some((self.id.vector_registers().ok()?, memory::hash(self.id).ok()?))
+    fn other_state(&self, reach: &Reach) -> Option<(Vec<u8>, u64)> {
+        Some((self.id.vector_registers().ok()?, reach.hash(self.id).ok()?))
     }
 
     /// Executes one instruction. Returns whether that was possible.
     fn step(&mut self) -> Result<bool> {
-        let address = self.place[0];
+        let address = self.place.address;
         if !self.checked.contains(&address) && !can_step(self.id, address) {
             return Ok(false);
         }
@@ -189,7 +186,7 @@ impl Stepper<'_> {
             self.other_stop = Some(stop);
             return Ok(false);
         }
-        self.place = place_of(&self.id.registers()?);
+        self.place = Place::of(&self.id.registers()?);
         Ok(true)
     }
 }
@@ -210,24 +207,12 @@ fn can_step(id: Tracee, address: u64) -> bool {
     )
 }
 
-#[rustfmt::skip]
-fn place_of(registers: &Registers) -> Place {
-    let Registers {
-        rip, rsp, rbp, rax, rbx, rcx, rdx, rsi, rdi, r8, r9, r10, r11, r12, r13, r14, r15,
-        fs_base, gs_base, eflags, ..
-    } = *registers;
-    [
-        rip, rsp, rbp, rax, rbx, rcx, rdx, rsi, rdi, r8, r9, r10, r11, r12, r13, r14, r15,
-        fs_base, gs_base, eflags & !RESUME_FLAG,
-    ]
-}
-
 /// Chooses the same place of a round wherever its recording began: the one from which the sequence
 /// of addresses is lowest. The other registers only break ties, because they may hold leftovers
 /// that differ between runs, such as an inode number.
 fn canonical_index(round: &[Place]) -> usize {
     let from = |index: usize| round[index..].iter().chain(&round[..index]);
-    let addresses = |index: usize| from(index).map(|place| place[0]);
+    let addresses = |index: usize| from(index).map(|place| place.address);
     let lowest = (0..round.len()).min_by(|&one, &other| {
         addresses(one).cmp(addresses(other)).then_with(|| from(one).cmp(from(other)))
     });
@@ -239,8 +224,8 @@ mod tests {
     use super::*;
 
     fn place(address: u64, stack: u64) -> Place {
-        let mut place = [0; 20];
-        place[..2].copy_from_slice(&[address, stack]);
+        let mut place = Place { address, ..Place::default() };
+        place.general[Place::RSP] = stack;
         place
     }
 
