@@ -54,14 +54,22 @@ impl World {
         }
         let is_thread = flags & CLONE_THREAD != 0;
         if !is_thread {
-            let Process { host, origin, ref files, has_signalfd, fault_handler, .. } =
-                self.processes[&call.process];
+            let Process {
+                host,
+                origin,
+                runs_agent_code,
+                ref files,
+                has_signalfd,
+                fault_handler,
+                ..
+            } = self.processes[&call.process];
             let files = files.clone();
             let parent = Some(call.process);
             let origin = origin.of_child(call.thread == call.process);
             let process = Process {
                 host,
                 origin,
+                runs_agent_code,
                 files,
                 parent,
                 has_signalfd,
@@ -90,6 +98,7 @@ impl World {
         self.thread(id).interruption = interruption;
         let process = self.process(id);
         process.fault_handler = None;
+        process.runs_agent_code = false;
         process.files.retain(|fd, _| fs::read_link(id.file(&format!("fd/{fd}"))).is_ok());
         for timer in process.timers.split_off(&(ALARM + 1)).values() {
             self.timers.remove(timer);

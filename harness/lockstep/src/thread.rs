@@ -152,6 +152,8 @@ impl Origin {
 pub struct Process {
     pub host: Option<usize>,
     pub origin: Origin,
+    /// Whether it is an agent, or a copy of one that has loaded no other program.
+    pub runs_agent_code: bool,
     pub parent: Option<Tracee>,
     pub threads: BTreeSet<Tracee>,
     /// All simulated descriptors, and the real ones that it has used.

@@ -41,7 +41,7 @@ impl World {
         const CTIME: usize = 13;
         let statbuf = if call.number == SYS_newfstatat { call.pointer(2) } else { call.pointer(1) };
 
-        if call.host.is_none() {
+        if self.may_see_real_dates(call) {
             return Ok(Outcome::Pass);
         }
         let result = self.run_in_kernel(call)?;
@@ -76,7 +76,7 @@ impl World {
         const DEV_MAJOR_AND_MINOR: usize = 17;
         let statxbuf = call.pointer(4);
 
-        if call.host.is_none() {
+        if self.may_see_real_dates(call) {
             return Ok(Outcome::Pass);
         }
         let result = self.run_in_kernel(call)?;
@@ -94,6 +94,12 @@ impl World {
         set_date_at(&mut words, BTIME, START_DATE);
         call.write_words(statxbuf, &words)?;
         Ok(Outcome::Unscheduled(0))
+    }
+
+    /// Replacing the dates takes a second stop, which aftermath's own code is spared. The controller
+    /// needs the real dates, and an agent and its clients look only at the kind and size of a file.
+    fn may_see_real_dates(&self, call: &Call) -> bool {
+        call.host.is_none() || self.processes[&call.process].runs_agent_code
     }
 
     /// The date that a program sees for a file whose real date of modification is `real`.

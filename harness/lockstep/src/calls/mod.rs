@@ -187,6 +187,7 @@ impl World {
                 let process = self.process(call.process);
                 process.host = Some(host);
                 process.origin = Origin::Agent;
+                process.runs_agent_code = true;
             }
             Answer::Stall(order) => return Ok(Outcome::Done(self.obey(order) as i64)),
             Answer::NextProcess { host, after } => {
