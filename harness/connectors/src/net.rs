@@ -2,8 +2,10 @@
 
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use rustix::net::sockopt;
+use std::cell::RefCell;
+use std::collections::btree_map::{BTreeMap, Entry};
 use std::io::{self, BufReader, ErrorKind, Read};
-use std::net::{TcpStream, ToSocketAddrs};
+use std::net::{SocketAddr, TcpStream, ToSocketAddrs};
 use std::time::Duration;
 
 /// The time between the probes of a silent connection. Linux allows none that is shorter.
@@ -21,7 +23,7 @@ pub fn connect(host: &str, port: u16, timeout: Duration) -> io::Result<TcpStream
 
 fn open(host: &str, port: u16, timeout: Duration) -> io::Result<TcpStream> {
     let mut last_error = io::Error::new(ErrorKind::NotFound, "the name has no address");
-    for address in (host, port).to_socket_addrs()? {
+    for address in addresses_of(host, port)? {
         match TcpStream::connect_timeout(&address, timeout) {
             Ok(stream) => {
                 stream.set_read_timeout(Some(timeout))?;
@@ -34,6 +36,18 @@ fn open(host: &str, port: u16, timeout: Duration) -> io::Result<TcpStream> {
         }
     }
     Err(last_error)
+}
+
+/// Looks a name up once. The hosts of a run keep their addresses, and a look-up takes more system
+/// calls than the request that follows it.
+fn addresses_of(host: &str, port: u16) -> io::Result<Vec<SocketAddr>> {
+    thread_local! {
+        static KNOWN: RefCell<BTreeMap<(String, u16), Vec<SocketAddr>>> = RefCell::default();
+    }
+    KNOWN.with_borrow_mut(|known| match known.entry((host.to_string(), port)) {
+        Entry::Occupied(entry) => Ok(entry.get().clone()),
+        Entry::Vacant(entry) => Ok(entry.insert((host, port).to_socket_addrs()?.collect()).clone()),
+    })
 }
 
 /// A machine that loses power resets no connection. Without probes, a request in flight would wait for
