@@ -8,6 +8,7 @@
 //! | `races` | requests that overlap |
 //! | `production` | calls that fail, deploys, late steps, and slow or dead programs |
 //! | `refusals` | inputs that are refused after a crash |
+//! | `polls` | outputs that change by a timer or with the date |
 //! | `unwatched` | outputs that miss data, and discovered ones |
 //! | `recipe` | the cache of a recipe's data |
 //! | `mistakes` | the errors for an application that cannot be judged |
@@ -16,6 +17,7 @@
 mod consumer;
 mod mistakes;
 mod orders;
+mod polls;
 mod production;
 mod project;
 mod races;
