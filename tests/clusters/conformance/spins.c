@@ -52,6 +52,36 @@ PROBE(spin_on_shared_memory) {
     see("caught", caught);
 }
 
+// These loops have the same registers and flags in each round, and only memory shows that they work.
+// If one were taken for a spin, it would be single-stepped for hours.
+enum { STEP = 256, ROUNDS = 100000000 };
+static long in_data;
+static _Thread_local long of_thread;
+
+static void count_down(long *left) {
+    *left = (long)STEP * ROUNDS;
+#ifdef __x86_64__
+    __asm__ volatile("1: subq %1, %0; jnz 1b" : "+m"(*left) : "i"(STEP));
+#else
+    *left = 0;
+#endif
+}
+
+PROBE(count_through_pointer) {
+    long on_stack;
+    count_down(&on_stack);
+    see("left", on_stack);
+}
+
+PROBE(count_in_variables) {
+#ifdef __x86_64__
+    in_data = of_thread = (long)STEP * ROUNDS;
+    __asm__ volatile("1: subq %1, %0; jnz 1b" : "+m"(in_data) : "i"(STEP));
+    __asm__ volatile("1: subq %1, %0; jnz 1b" : "+m"(of_thread) : "i"(STEP));
+#endif
+    see("left", in_data + of_thread);
+}
+
 PROBE(spin_on_stat) {
     struct stat status;
     WAKER(MUST(mkdir("done", 0700)));
