@@ -134,7 +134,7 @@ impl Agent {
         if self.traced.get().is_none()
             && let Some(started) = shortcuts::start(&self.config)
         {
-            return started;
+            return Ok(started);
         }
         self.spawn(&mut shell)
     }

@@ -25,8 +25,8 @@ fn arguments_of(script: &str) -> Option<&str> {
     script.strip_prefix("exec ").unwrap_or(script).strip_prefix(r#""$AFTERMATH" "#)
 }
 
-/// Starts the program of a host if it is one of aftermath's own. The agent must have one thread.
-pub fn start(config: &Config) -> Option<io::Result<Pid>> {
+/// Starts the program of a host if it is one of aftermath's own, and if the agent can be copied.
+pub fn start(config: &Config) -> Option<Pid> {
     // Only loading a program drops the privileges that the agent has as another user.
     if config.uid.is_some() {
         return None;
@@ -40,7 +40,7 @@ pub fn start(config: &Config) -> Option<io::Result<Pid>> {
         let done = if config.is_client { main() } else { leave_pipes().and_then(|()| main()) };
         done.inspect_err(|error| eprintln!("{error}")).is_err().into()
     });
-    Some(forked.map(|id| Pid::from_raw(id as i32)))
+    forked.ok().map(|id| Pid::from_raw(id as i32))
 }
 
 /// Gives up the pipes through which the agent of a node talks to the controller.
