@@ -14,7 +14,6 @@
 //! SQLite file. Its own turns must not count, or each poll would call for the next one.
 
 use crate::call::Call;
-use crate::watchers::Watchers;
 use std::task::Waker;
 
 pub struct Activity {
@@ -27,18 +26,20 @@ pub struct Activity {
 #[derive(Default)]
 pub struct Count {
     pub value: u64,
-    waiting: Watchers,
+    waiting: Vec<Waker>,
 }
 
 impl Count {
     /// Wakes a thread when the count next grows.
-    pub fn watch(&self, waker: &Waker) {
-        self.waiting.add(Some(waker));
+    pub fn watch(&mut self, waker: &Waker) {
+        self.waiting.push(waker.clone());
     }
 
     fn grow(&mut self) {
         self.value += 1;
-        self.waiting.wake_all();
+        while let Some(waker) = self.waiting.pop() {
+            waker.wake();
+        }
     }
 }
 
@@ -81,7 +82,7 @@ impl Activity {
     }
 
     /// The count of the controller, together with that of one host or else of all.
-    pub fn count(&self, host: Option<usize>) -> &Count {
-        host.map_or(&self.total, |host| &self.of_hosts[host])
+    pub fn count(&mut self, host: Option<usize>) -> &mut Count {
+        host.map_or(&mut self.total, |host| &mut self.of_hosts[host])
     }
 }
