@@ -1,7 +1,7 @@
 """A benchmark: the CPU time of commands in virtual time, relative to the build that BEFORE names.
 
 The two builds run at the same time, so that a change in the speed of the machine hits both. They get
-the same files and faults, and must reach the same verdicts."""
+the same files, and must reach the same verdicts."""
 
 import json
 import os
@@ -21,6 +21,11 @@ FAULTS = ["--faults", "process-crash,lost-reply,power-loss"]
 def template(folder):
     aftermath(folder, "init", "app", program=(BEFORE,))
     return ["sweep", folder / "shop.toml", *FAULTS]
+
+
+def all_faults(folder):
+    """Each build sweeps with its own default faults."""
+    return template(folder)[: -len(FAULTS)]
 
 
 def worker(folder):
@@ -73,6 +78,7 @@ def cost_and_verdicts(program, arguments, out):
 # For each figure, the function that prepares its command, and its aim.
 COMMANDS = {
     "template": (template, 0.6),
+    "all-faults": (all_faults, 1.25),
     "worker": (worker, 0.85),
     "node": (node, 0.9),
     "spins": (spins, 0.3),
