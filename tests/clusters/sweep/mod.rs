@@ -40,8 +40,11 @@ fn a_bug_on_a_rare_path_is_found_at_its_step_and_replays() {
     assert!(printed.contains("add --role queue"), "{printed}");
 
     let records: Vec<Record> = shards.iter().flat_map(|out| records_in(out)).collect();
-    // The worker exits after a lost reply, and is restarted although its role has no `restart`.
-    assert_eq!(steps_with(&records, Status::Broken), [["LREM taken to queue1"]; 2]);
+    // The worker exits after a lost reply or request, and is restarted although its role has no
+    // `restart`.
+    let mut broken = steps_with(&records, Status::Broken).concat();
+    broken.sort_unstable();
+    assert_eq!(broken, ["LREM taken to queue1", "LREM taken to queue1", "SADD paid to queue1"]);
     assert!(steps_with(&records, Status::Inconclusive).is_empty());
     // A trial that had differed from the first run before its fault would have a note.
     let mut trials = records.iter().filter(|record| !steps(record).trial.is_empty());

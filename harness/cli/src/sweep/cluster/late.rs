@@ -4,6 +4,7 @@
 //! The inputs are delayed until they flow before and after such a step. A timer that the inputs
 //! themselves start moves with them, and the load is then made to last until it has fired.
 
+use super::survey::is_disconnect;
 use super::trial::{Scope, Timing};
 use aftermath_core::application::Application;
 use aftermath_core::points::{Point, Side};
@@ -33,10 +34,10 @@ pub struct Timer {
 }
 
 /// Whether a swept node changes something at a point after the load. What it does for the final
-/// reads of the clients is no part of its work.
+/// reads of the clients is no part of its work, and neither is the closing of an idle connection.
 pub fn is_work(point: &Point, nodes: &BTreeSet<String>) -> bool {
     let is_for_client = point.peer.as_ref().is_some_and(|peer| peer.side == Side::Client);
-    nodes.contains(&point.node) && point.action.has_effect() && !is_for_client
+    nodes.contains(&point.node) && point.action.has_effect() && !is_for_client && !is_disconnect(point)
 }
 
 /// The timers of the swept nodes that fired only after the load, the earliest first.

@@ -125,7 +125,7 @@ impl<'a> Survey<'a> {
                 _ if is_lock(point) => false,
                 Kind::Crash | Kind::LostReply | Kind::MachineLoss | Kind::Pause => true,
                 Kind::PowerLoss => self.with_disk.contains(&*point.node),
-                Kind::LostRequest => server_of(point).is_some() && !is_named(point, &[DISCONNECT]),
+                Kind::LostRequest => server_of(point).is_some() && !is_disconnect(point),
                 Kind::ErrorReply => {
                     server_of(point).is_some_and(|server| roles.is_stand_in(roles.role(server)))
                 }
@@ -288,6 +288,10 @@ pub fn is_lock(point: &Point) -> bool {
 fn server_of(point: &Point) -> Option<&str> {
     let peer = point.peer.as_ref().filter(|peer| peer.side == Side::Server)?;
     matches!(point.action, Action::Send(_)).then_some(&peer.host)
+}
+
+pub fn is_disconnect(point: &Point) -> bool {
+    is_named(point, &[DISCONNECT])
 }
 
 fn is_read(point: &Point) -> bool {
