@@ -28,6 +28,10 @@ fn engine(name: &str) -> String {
 const CLUSTER: &str = "nodes = [{ role = \"engine\", start = \"sleep 9\" }, { start = \"sleep 9\" }]\n\
                        client.run = \"true\"\nworkload.kind = \"set\"\n";
 
+/// This fault needs a step, and a stand-in that is called there.
+const ERROR_REPLY: &str = "servers.bank = \"http\"\n\
+    fault = [{ error-reply.node = \"engine1\", at.step = \"POST / to bank1\" }]\n";
+
 /// The engines and clusters that this build of the program has, with a scenario for each.
 fn engines() -> Vec<(Capabilities, String)> {
     let all = [
@@ -124,7 +128,17 @@ fn unsupported_faults_are_rejected() {
             let length = if fault.name == "message-delay" { ", for = \"10ms\"" } else { "" };
             let line = format!("fault = [{{ {} = {{ {target} }}{at}{length} }}]\n", fault.name);
             let feature = Feature::fault(&(fault.default)());
-            assert_rejected(run(Feature::Run, &(line + &scenario)), backend, feature);
+            // The reader does not know yet whether the command has `--deterministic`.
+            let mut in_any_time = Capabilities::DETERMINISTIC_CLUSTERS;
+            in_any_time.name = backend.name;
+            let is_cluster = backend.name == Capabilities::CLUSTERS.name;
+            let rejecting =
+                if is_cluster && !in_any_time.injects(fault) { in_any_time } else { backend };
+            let line = match fault.name {
+                "error-reply" if is_cluster => ERROR_REPLY.to_string(),
+                _ => line,
+            };
+            assert_rejected(run(Feature::Run, &(line + &scenario)), rejecting, feature);
         }
     }
 }

@@ -37,7 +37,10 @@ pub struct Timer {
 /// reads of the clients is no part of its work, and neither is the closing of an idle connection.
 pub fn is_work(point: &Point, nodes: &BTreeSet<String>) -> bool {
     let is_for_client = point.peer.as_ref().is_some_and(|peer| peer.side == Side::Client);
-    nodes.contains(&point.node) && point.action.has_effect() && !is_for_client && !is_disconnect(point)
+    nodes.contains(&point.node)
+        && point.action.has_effect()
+        && !is_for_client
+        && !is_disconnect(point)
 }
 
 /// The timers of the swept nodes that fired only after the load, the earliest first.
