@@ -155,7 +155,10 @@ mod wide {
             let out = scratch.at(case);
             let ran = sweep("scenarios/clusters/orders.toml", &out, &["--case", case]);
             ran.exits(expected.is_some().into());
-            let records = records_in(&out);
+            // A lost request is a fault before its step, so it shows the same bug a step later.
+            let mut records = records_in(&out);
+            records
+                .retain(|record| steps(record).trial.iter().all(|it| it.fault != "lost-request"));
             let broken: BTreeSet<&str> =
                 steps_with(&records, Status::Broken).concat().into_iter().collect();
             assert_eq!(broken, expected.into_iter().collect(), "{case}");
