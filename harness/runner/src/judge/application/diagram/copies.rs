@@ -57,12 +57,20 @@ pub(super) fn notes<'a>(
 /// The calls that may have written to an output between a poll and the one before it.
 fn calls_before<'a>(change: &Change, output: &Output, points: &'a [Point]) -> Vec<&'a Point> {
     let period = change.at_ns.saturating_sub(change.gap_ns)..=change.at_ns;
-    let is_write = |point: &&Point| {
-        let Action::Send(Message::Named(name)) = &point.action else { return false };
-        let is_to_output = point.peer.as_ref().is_some_and(|it| output.nodes.contains(&it.host));
-        is_to_output && period.contains(&point.at_ns) && writes(name, &output.source)
-    };
-    points.iter().filter(is_write).collect()
+    let mut calls = Vec::new();
+    for point in points.iter().filter(|point| period.contains(&point.at_ns)) {
+        let Action::Send(Message::Named(name)) = &point.action else { continue };
+        if !point.peer.as_ref().is_some_and(|peer| output.nodes.contains(&peer.host)) {
+            continue;
+        }
+        if writes(name, &output.source) {
+            calls.push(point);
+        } else if name.starts_with("COMMIT") && calls.is_empty() {
+            // The new rows may be those of calls before the earlier poll.
+            break;
+        }
+    }
+    calls
 }
 
 /// Whether a request with this name adds rows to a source.
