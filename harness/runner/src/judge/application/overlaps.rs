@@ -87,7 +87,7 @@ fn with_answers(
 ) -> Result<Explained, String> {
     let owes_rows = |number: &usize| !serial.outputs()[*number].claims.guarantee().gap;
     let Some(place) = group.iter().position(owes_rows) else { return Ok(explained) };
-    if !serial.has_known_order || !serial.is_right(group, &explained) {
+    if !serial.is_right(group, &explained) {
         return Ok(explained);
     }
     let observation = &serial.run.application;
@@ -100,10 +100,13 @@ fn with_answers(
         let is_rejected = |message: &usize| reference.application.sent[*message].is_rejected;
         if both.iter().all(is_accepted) && both.iter().any(is_rejected) {
             let [held, rival] = both.map(|message| &serial.application.messages[message].id);
-            explained.outputs[place].differences.misplaced = Some(Misplaced {
-                text: format!("{held} and {rival} were both accepted, and only one took effect"),
-                remedy: String::new(),
-            });
+            let text = format!("{held} and {rival} were both accepted, and only one took effect");
+            if serial.has_known_order {
+                let remedy = String::new();
+                explained.outputs[place].differences.misplaced = Some(Misplaced { text, remedy });
+            } else {
+                explained.doubt = Some(format!("{text}, but other inputs may have come between"));
+            }
         }
     }
     Ok(explained)
@@ -171,13 +174,15 @@ fn has_waited(comparison: &Comparison, pair: &Overlapped) -> bool {
     !pair.was_answered && (is_at_arrival || first.is_some_and(|it| it.completed_ns > middle_ns))
 }
 
-/// Whether the plain run has finished each message before it sent the next. Each shows in all outputs
-/// by then, and nothing follows later than that after the last one before the probe.
+/// Whether the plain run has finished each message before it sent the next. Each accepted one shows in
+/// all outputs by then, and nothing follows later than that after the last one before the probe.
 fn keeps_up(comparison: &Comparison) -> bool {
     let load = 0..comparison.application.messages.len() - 1;
     let times: Vec<Nanos> =
         load.clone().filter_map(|message| sent_ns(comparison, message)).collect();
     let gap_ns = times.windows(2).map(|pair| pair[1] - pair[0]).min().unwrap_or(0);
+    let sent = &comparison.expectation.plain.application.sent;
+    let load = load.filter(|message| !sent[*message].is_rejected);
     let mut outputs = comparison.outputs().iter().enumerate();
     comparison.expectation.last_row_ns() < times.last().unwrap_or(&0) + gap_ns
         && outputs.all(|(number, output)| {
