@@ -14,6 +14,9 @@ use std::collections::BTreeSet;
 /// A fault is tried at no more than so many points of a step, apart from those of a series.
 const POINTS_OF_STEP_MAX: usize = 6;
 
+/// A step gets at most so many overlaps beyond those.
+const OTHER_OVERLAPS_MAX: usize = 20;
+
 /// The plan of one case.
 pub struct Plan {
     pub table: SweepPlan,
@@ -127,7 +130,11 @@ impl Plan {
                 if kind == Kind::Stop && is_asked {
                     own.extend(survey.stop_in_wait(step, own.len()));
                 } else if kind == Kind::Overlap && is_asked {
-                    own.extend(survey.other_overlaps(step, &chosen.points, own.len()));
+                    let others = survey.other_overlaps(step, &chosen.points, own.len());
+                    if others.len() > OTHER_OVERLAPS_MAX {
+                        self.crowded.insert(step.name.clone());
+                    }
+                    own.extend(others.into_iter().take(OTHER_OVERLAPS_MAX));
                 }
                 self.enter(step, count, kind, own.len() as u64);
                 trials.extend(own.into_iter().map(|trial| Trial { timing, ..trial }));

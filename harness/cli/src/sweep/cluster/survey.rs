@@ -6,7 +6,7 @@ use super::trial::{Form, Kind, Scope, Timing, Trial};
 use aftermath_core::points::{Action, FileChange, Message, Point, Points, Side};
 use aftermath_runner::steps::{Roles, Step, Steps};
 use aftermath_systems::protocol::{MILLISECOND, Nanos};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// A node that does nothing for this long before a step may be holding work in its memory, ns.
 const WAIT_MIN_NS: Nanos = 20 * MILLISECOND;
@@ -37,9 +37,6 @@ const READS: [&str; 16] = [
     "ZRANGE",
     "ZSCORE",
 ];
-
-/// A step gets about so many overlaps of further inputs.
-const OTHER_OVERLAPS_MAX: usize = 12;
 
 /// What a run without a fault at a step has shown.
 #[derive(Clone, Copy)]
@@ -142,6 +139,7 @@ impl<'a> Survey<'a> {
         let point = &self.steps.points[index];
         let is_telling = match &point.action {
             Action::File(FileChange::Sync, _) => false,
+            Action::File(FileChange::Lock, _) => true,
             Action::File(..) => self.previous(index).is_none_or(|it| it.action != point.action),
             Action::Send(_) => server_of(point).is_some() && !is_named(point, &WITHOUT_DATA),
             Action::Receive(_) => is_from_client(point, self.observed.roles),
@@ -231,27 +229,28 @@ impl<'a> Survey<'a> {
         }
     }
 
-    /// The overlaps of the inputs that the chosen points leave out, if this step acts on what the
-    /// program has just read. Whether two inputs race can depend on data that only the program has, so
-    /// each input meets its rivals there. `rank` is that of the first trial.
+    /// The overlaps at the other points of a step that act on what the program has just read. Whether
+    /// two inputs race can depend on data that only the program has, so each input meets its rivals
+    /// there, and the next one first. `rank` is that of the first trial.
     pub fn other_overlaps(&self, step: &Step, chosen: &[usize], rank: usize) -> Vec<Trial> {
         let inputs = self.observed.inputs;
-        let held_at = |index: usize| inputs.current(self.steps.points[index].at_ns);
-        let mut met: BTreeSet<Option<usize>> = chosen.iter().map(|index| held_at(*index)).collect();
         let mut places = Vec::new();
+        let mut earlier: BTreeMap<usize, usize> = BTreeMap::new();
         for index in self.candidates(step, Kind::Overlap) {
-            if places.len() < OTHER_OVERLAPS_MAX
-                && self.follows_read(index)
-                && met.insert(held_at(index))
-            {
-                let rivals = held_at(index).into_iter().flat_map(|held| inputs.rivals(held));
-                places.extend(rivals.map(|id| (index, Form::With(id.to_string()))));
+            let held = inputs.current(self.steps.points[index].at_ns);
+            let Some(held) = held.filter(|_| self.follows_read(index)) else { continue };
+            let round = earlier.entry(held).or_default();
+            *round += 1;
+            if !chosen.contains(&index) {
+                let rivals = inputs.rivals(held).into_iter().enumerate();
+                places.extend(rivals.map(|(nth, id)| ((nth, *round), index, id)));
             }
         }
-        let ranked = places.into_iter().zip(rank..);
-        ranked
-            .map(|((index, form), rank)| self.trial(step, Kind::Overlap, index, form, rank))
-            .collect()
+        places.sort_by_key(|(order, ..)| *order);
+        let trial = |((_, index, id), rank): ((_, usize, &str), usize)| {
+            self.trial(step, Kind::Overlap, index, Form::With(id.to_string()), rank)
+        };
+        places.into_iter().zip(rank..).map(trial).collect()
     }
 
     /// Whether a point is the first request after a read. The reads of a file are no points, so any
@@ -259,7 +258,9 @@ impl<'a> Survey<'a> {
     fn follows_read(&self, index: usize) -> bool {
         let points = self.steps.points;
         let point = &points[index];
-        let is_own_request = |it: &&Point| it.node == point.node && server_of(it).is_some();
+        let is_own_request = |it: &&Point| {
+            it.node == point.node && server_of(it).is_some() && !is_named(it, &WITHOUT_DATA)
+        };
         is_lock(point)
             || !is_read(point) && points[..index].iter().rfind(is_own_request).is_some_and(is_read)
     }
