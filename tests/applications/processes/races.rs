@@ -86,6 +86,14 @@ mod wide {
 
     #[test]
     #[ignore = "wide"]
+    fn the_second_of_two_locks_in_a_row_is_held_up_too() {
+        let project = project("processes", "two locks", "");
+        project.aftermath(&["sweep", "app.toml", "--faults", "overlap", "--step", "lock"]).exits(1);
+        assert!(findings(&project.records()).contains("lock app.db: wrong sales"));
+    }
+
+    #[test]
+    #[ignore = "wide"]
     fn a_sweep_breaks_the_racy_designs_of_every_kind_of_server_and_no_other() {
         for server in ["threads", "processes", "event loop"] {
             for (design, worst) in [("read-modify-write", Status::Broken), ("lock", Status::Held)] {

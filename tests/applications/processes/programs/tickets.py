@@ -5,6 +5,7 @@
 | check-then-act | two copies of a request both find no sale |
 | read-modify-write | two buyers both find a ticket left |
 | counts visits | the same, but a write of another table comes first |
+| two locks | the same, but the read has a transaction of its own |
 | one seat | the same, and the later one replaces the first as the only owner |
 | lock | the second waits |
 | try-lock | the second gets 409 |
@@ -69,7 +70,10 @@ def handle(buyer):
     with connect() as database:
         if DESIGN == "counts visits":
             database.execute("replace into visits values (?)", [buyer])
+        if DESIGN == "two locks":
+            database.execute("begin immediate")
         early = None if DESIGN.endswith("lock") else look(database, buyer)
+        database.commit()
         try:
             database.execute("begin immediate")
         except sqlite3.OperationalError:
@@ -79,7 +83,7 @@ def handle(buyer):
         tickets = look(database, buyer)
         if DESIGN == "check-then-act" and early is not None:
             tickets = database.execute("select tickets from stock").fetchone()[0]
-        elif DESIGN in ("read-modify-write", "counts visits") and tickets is not None:
+        elif DESIGN in ("read-modify-write", "counts visits", "two locks") and tickets is not None:
             tickets = early
         sell(database, buyer, tickets)
         database.execute("commit")
