@@ -14,8 +14,9 @@ const WAIT_MIN_NS: Nanos = 20 * MILLISECOND;
 /// A fault in such a wait comes this long before the step, ns.
 const BEFORE_STEP_NS: Nanos = 10 * MILLISECOND;
 
-/// These requests touch no data, so holding one up is no different from holding up the next.
-const WITHOUT_DATA: [&str; 3] = ["connect", "BEGIN", DISCONNECT];
+/// These commands touch no data, so holding one up is no different from holding up the next.
+const WITHOUT_DATA: [&str; 7] =
+    ["connect", "HELLO", "CLIENT", "PING", "BEGIN", "START", DISCONNECT];
 const DISCONNECT: &str = "disconnect";
 
 /// The commands of SQL, Redis and HTTP that only read.
@@ -300,8 +301,10 @@ fn is_read(point: &Point) -> bool {
     name.split([' ', ',']).any(|word| READS.contains(&word))
 }
 
-fn is_named(point: &Point, names: &[&str]) -> bool {
-    matches!(&point.action, Action::Send(Message::Named(name)) if names.contains(&name.as_str()))
+/// Whether a point sends only these commands.
+fn is_named(point: &Point, commands: &[&str]) -> bool {
+    let Action::Send(Message::Named(name)) = &point.action else { return false };
+    name.split(", ").all(|part| commands.contains(&part.split(' ').next().unwrap_or(part)))
 }
 
 /// Whether one of the user's programs receives something from aftermath's client at a point.
