@@ -43,7 +43,7 @@ fn sweep(case: &str) -> Vec<Record> {
         } else {
             let faults = vec![PlannedFault { fault, runs: 3 }];
             let step = PlannedStep { role, name: step, count: 10, faults };
-            steps.sweep = Some(SweepPlan { steps: vec![step], not_tried: Vec::new() });
+            steps.sweep = Some(SweepPlan { steps: vec![step], ..SweepPlan::default() });
             record.faults.clear();
             for output in &mut application_of(&mut record).outputs {
                 output.downtime = Time::None;

@@ -40,6 +40,8 @@ fn a_missing_run_leaves_all_of_its_places_open() {
     let mut records = sweep_with_shared_run();
     records.remove(3);
     assert_eq!(verdict(&records), Status::Inconclusive);
+    records[0].history.as_mut().unwrap().steps.sweep.as_mut().unwrap().shared = 3;
+    assert_says(&terminal(&records), "8 runs at 3 steps of worker: 1 not run and 7 held.");
     let skipped = "c / worker: XACK orders to queue1 / power-loss: skipped".to_owned();
     assert!(junit_results(&records).contains(&skipped));
 }

@@ -133,6 +133,9 @@ pub struct SweepPlan {
     pub steps: Vec<PlannedStep>,
     /// What no shard of the sweep tries, as clauses: "the 7 steps of db: add --role db".
     pub not_tried: Vec<String>,
+    /// The number of planned places that get no run, because another run stands for them.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub shared: u64,
 }
 
 /// One row of the table of steps.

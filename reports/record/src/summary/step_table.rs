@@ -35,6 +35,8 @@ pub struct StepTable<'a> {
     pub pairs: Vec<StepRow<'a>>,
     /// The number of planned runs with two faults that have no record.
     pub missing_pairs: u64,
+    /// The number of planned places that get no run of their own.
+    pub shared: u64,
     /// Whether the first run of a seed is missing, so that it is unknown what else is.
     pub lacks_plan: bool,
     /// What no shard tries, as clauses.
@@ -105,9 +107,12 @@ impl<'a> StepTable<'a> {
         self.cells().map(StepCell::places_stood_for).sum()
     }
 
-    /// The number of planned places for which no record stands.
+    /// The number of planned runs that have no record. One of them may stand for several places.
     pub fn missing_runs(&self) -> u64 {
-        self.cells().map(StepCell::missing_runs).fold(self.missing_pairs, u64::saturating_add)
+        let places = self.cells().map(StepCell::missing_runs).fold(0, u64::saturating_add);
+        let without_run = self.shared.saturating_sub(self.places_stood_for());
+        let runs = places.saturating_sub(without_run).max(places.min(1));
+        runs.saturating_add(self.missing_pairs)
     }
 
     /// The number of cells that got no run, although their fault was tried at other steps.

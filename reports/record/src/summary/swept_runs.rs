@@ -114,6 +114,7 @@ impl SweptRuns {
             singles: with_trials(planned_rows(&plans), &self.singles),
             pairs,
             missing_pairs: self.planned_pairs.saturating_sub(done_pairs),
+            shared: plans.iter().map(|plan| plan.shared).fold(0, u64::saturating_add),
             lacks_plan: self.seeds.iter().any(|seed| !self.first_runs.contains_key(seed)),
             left_out: distinct(left_out),
             unrepeated: self.unrepeated,

@@ -183,7 +183,8 @@ impl Plan {
         others.retain(|step| !roles.is_stand_in(&step.role));
         let unselected = swept.iter().filter(|step| !scope.selects(&step.name)).count();
 
-        let SweepPlan { steps: rows, not_tried } = &mut self.table;
+        let SweepPlan { steps: rows, not_tried, shared } = &mut self.table;
+        *shared = self.trials.iter().map(|trial| trial.stands_for.len() as u64).sum();
         not_tried.extend(not_tried::other_roles(&others));
         if unselected > 0 {
             not_tried.push(format!("{} that --step leaves out", plural(unselected as u64, "step")));
