@@ -75,7 +75,8 @@ fn stuck(spec: &ClusterSpec, run: &Recorded, held: Vec<String>, quiet_ns: Nanos)
     };
     format!(
         "work is stuck: the servers still held {}, and nothing had moved for {}{judgement} a longer \
-         timeout may yet free it; {longer}write `not_pending = [\"*\"]` in {place} to count it as lost",
+         timeout may yet free it; {longer}write `not_pending = [\"*\"]` in {place} to count it as lost; if it \
+         is no work at all, list only its name there",
         list(held),
         time(quiet_ns as f64)
     )
