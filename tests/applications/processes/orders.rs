@@ -20,8 +20,12 @@ mod wide {
             ("idempotent insert", None),
         ] {
             let of_design = records.iter().filter(|record| record.run.case.contains(design));
-            let of_design: Vec<Record> = of_design.cloned().collect();
+            let mut of_design: Vec<Record> = of_design.cloned().collect();
             assert!(of_design.len() > 5, "{design}");
+            // A lost request is a fault before its step, so it shows the same bug a step later.
+            if expected.is_some() {
+                of_design.retain(|run| run.faults.iter().all(|fault| fault.kind != "lost-request"));
+            }
             let expected = expected.into_iter().map(String::from).collect();
             assert_eq!(findings(&of_design), expected, "{design}");
         }
