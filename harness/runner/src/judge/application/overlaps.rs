@@ -91,8 +91,10 @@ fn with_answers(
         return Ok(explained);
     }
     let observation = &serial.run.application;
+    // A further attempt may be told no more than that its input is known.
     let is_accepted = |message: &usize| {
-        observation.sent[*message].acknowledged_ns.is_some() && !observation.sent[*message].is_late
+        let sent = &observation.sent[*message];
+        sent.acknowledged_ns.is_some() && sent.attempts() == 1
     };
     for pair in observation.overlaps.iter().filter(|pair| pair.held != pair.rival) {
         let both = [pair.held, pair.rival];
