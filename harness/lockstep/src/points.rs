@@ -6,7 +6,7 @@
 
 use crate::call::{Call, Outcome};
 use crate::file::{Inode, Kind};
-use crate::locks;
+use crate::locks::Lock;
 use crate::signals;
 use crate::socket::Socket;
 use crate::supervisor::{Event, Reaction};
@@ -37,23 +37,20 @@ impl World {
         Socket::new(ip, tap)
     }
 
-    /// Reports the first attempt at a call that locks a file for writing. Returns whether it was one.
-    pub fn before_call(&mut self, call: &Call) -> bool {
+    /// Reports the first attempt at a call that begins a transaction in a file, and returns its lock.
+    pub fn before_call(&mut self, call: &Call) -> Option<Lock> {
         if !matches!(call.number, SYS_fcntl | SYS_flock)
             || !self.supervisor.watches_points()
             || self.threads[&call.thread].is_blocked
             || self.processes[&call.process].origin != Origin::Program
         {
-            return false;
+            return None;
         }
-        let Some((host, range)) = call.host.zip(locks::exclusive_range(call)) else { return false };
-        let Some(locked) = path_of(call, call.int(0)) else { return false };
-        let path = locks::guarded_file(&locked.to_string_lossy(), range).map(PathBuf::from);
-        let is_point = path.is_some();
-        if is_point {
-            self.report(host, Event::File { change: FileChange::Lock, path });
-        }
-        is_point
+        let (host, lock) = call.host.zip(Lock::of(call))?;
+        let locked = path_of(call, call.int(0))?;
+        let path = Some(PathBuf::from(lock.guarded_file(&locked.to_string_lossy())?));
+        self.report(host, Event::File { change: FileChange::Lock, path });
+        Some(lock)
     }
 
     /// Reports what an attempt at a call has done. Returns the outcome that the thread gets, which

@@ -1,6 +1,6 @@
 //! Who runs next, and how virtual time passes.
 
-use crate::call::{Call, Failure, MICROSECOND, MILLISECOND, OnSignal, Outcome, Result, SECOND};
+use crate::call::{Call, Failure, MICROSECOND, MILLISECOND, Outcome, Result, SECOND};
 use crate::cores;
 use crate::supervisor::Ending;
 use crate::time::Deadline;
@@ -147,10 +147,9 @@ impl World {
     /// Tries the call at which a thread has stopped. An interrupted call is `Unscheduled`.
     fn attempt(&mut self, id: Tracee) -> Result {
         let call = self.call_of(id);
-        let answer = if self.stalls_before(&call) {
-            Ok(Outcome::Blocked(OnSignal::KeepsWaiting))
-        } else {
-            self.answer(&call)
+        let answer = match self.hold_before(&call) {
+            Some(outcome) => Ok(outcome),
+            None => self.answer(&call),
         };
         let outcome = match answer {
             Err(Failure::Errno(number)) => Outcome::Done((-number).into()),

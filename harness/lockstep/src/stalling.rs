@@ -7,8 +7,9 @@
 //! Each fault brings its own random numbers, and nothing here has an effect before one starts. A
 //! run with a stall therefore equals the run without it up to that stall.
 
-use crate::call::{Call, Outcome, SECOND};
+use crate::call::{Call, OnSignal, Outcome, SECOND};
 use crate::delay::{Delay, StallOrder};
+use crate::locks::Lock;
 use crate::preemption::{Ending, Moment, Preemption};
 use crate::stalls::DrawnThread;
 use crate::thread::Origin;
@@ -56,12 +57,36 @@ impl World {
         true
     }
 
-    /// Decides whether a thread is stalled before the first attempt at a call. If so, the call must
-    /// count as blocked, and is attempted when the stall is over.
-    pub fn stalls_before(&mut self, call: &Call) -> bool {
-        if self.before_call(call) && self.carry_out_delays(call) {
-            return true;
+    /// Decides whether a thread is held up before the first attempt at a call. If so, this is the
+    /// outcome of that attempt. A stalled call counts as blocked, and is attempted after the stall.
+    pub fn hold_before(&mut self, call: &Call) -> Option<Outcome> {
+        let stalled = Outcome::Blocked(OnSignal::KeepsWaiting);
+        let busy = Outcome::Done((-libc::EAGAIN).into());
+        if self.stalls.at_next_sleep.contains_key(&call.thread) {
+            if call.number == libc::SYS_fcntl {
+                return Lock::of(call).filter(|lock| lock.is_of_wal_reader()).map(|_| busy);
+            }
+            let (fault, for_ns) = self.stalls.at_next_sleep.remove(&call.thread)?;
+            self.stall(fault, call.thread, for_ns);
+            return Some(stalled);
         }
+        if let Some(lock) = self.before_call(call) {
+            let stalls = self.take_stalls();
+            if let (Some(stall), true) = (stalls.first(), lock.is_of_wal_reader()) {
+                self.stalls.at_next_sleep.insert(call.thread, *stall);
+                return Some(busy);
+            }
+            for (fault, for_ns) in &stalls {
+                self.stall(*fault, call.thread, *for_ns);
+            }
+            if !stalls.is_empty() {
+                return Some(stalled);
+            }
+        }
+        self.is_preempted_before(call).then_some(stalled)
+    }
+
+    fn is_preempted_before(&mut self, call: &Call) -> bool {
         !self.stalls.preemptions.is_empty()
             && !self.threads[&call.thread].is_blocked
             && self.preempt(call, Moment::Before)
@@ -70,7 +95,9 @@ impl World {
     /// Stalls the thread of a call that was just attempted, or delays its message, if a fault wants
     /// that.
     pub fn delay_after(&mut self, call: &Call, outcome: &Outcome) {
-        self.carry_out_delays(call);
+        for (fault, for_ns) in self.take_stalls() {
+            self.stall(fault, call.thread, for_ns);
+        }
         let Outcome::Done(result) = *outcome else { return };
         let now_ns = self.time.now;
         self.thread(call.thread).last_call_ns = now_ns;
@@ -82,23 +109,20 @@ impl World {
         }
     }
 
-    /// Does what the supervisor wants for the points that it has just been shown. Returns whether the
-    /// thread of the call is stalled.
-    fn carry_out_delays(&mut self, call: &Call) -> bool {
-        let mut is_stalled = false;
+    /// Delays the messages that the supervisor wants delayed, for the points that it has just been
+    /// shown. Returns the faults that want their thread stalled, each with the length.
+    fn take_stalls(&mut self) -> Vec<(usize, Option<i64>)> {
+        let mut stalls = Vec::new();
         for delay in self.supervisor.take_delays() {
             match delay {
-                Delay::Thread { fault, for_ns } => {
-                    self.stall(fault, call.thread, for_ns);
-                    is_stalled = true;
-                }
+                Delay::Thread { fault, for_ns } => stalls.push((fault, for_ns)),
                 Delay::Message { message, by_ns } => self.network.delay(message, by_ns),
                 Delay::Later => {}
             }
             // No host is halted for such a fault, but its start must be reported all the same.
             self.awaiting_halt.wake_all();
         }
-        is_stalled
+        stalls
     }
 
     fn stall(&mut self, fault: usize, thread: Tracee, for_ns: Option<i64>) {

@@ -12,6 +12,9 @@ pub struct Stalls {
     begun: Vec<Stall>,
     /// By fault, the threads that are to be stalled after their next call.
     pub drawn: BTreeMap<usize, DrawnThread>,
+    /// The threads whose [lock](crate::locks) is refused until they sleep, each with the fault that
+    /// then stalls it and the length of the stall.
+    pub at_next_sleep: BTreeMap<Tracee, (usize, Option<i64>)>,
     pub preemptions: BTreeMap<usize, Preemption>,
     /// By fault, the number of its stalls.
     counts: BTreeMap<usize, u64>,

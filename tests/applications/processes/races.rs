@@ -61,13 +61,18 @@ fn two_accepted_bookings_are_broken_although_the_rows_are_those_of_one() {
     let record = project.run_once();
     assert_eq!(record.status, Status::Broken, "{:?}", record.reasons);
     assert!(record.reasons[0].contains("buyers-1 and buyers-2 were both accepted"));
+
+    let fault = "overlap = { node = 'api1', with = 'next' }, at.step = 'GET /fraud to checks1'";
+    let lines = format!("fault = [{{ {fault}, for = '1s' }}]");
+    let resent = self::project("threads", "one seat and a lock", &lines).run_once();
+    assert_eq!(resent.status, Status::Held, "{:?}", resent.reasons);
 }
 
 /// After its first write, a request has the lock, and the other one waits before it has read.
 #[test]
 #[ignore = "gate"]
 fn a_request_is_also_held_up_before_it_takes_the_lock_of_sqlite() {
-    let project = project("processes", "counts visits", "");
+    let project = project("threads", "counts visits", "");
     project.aftermath(&["sweep", "app.toml", "--faults", "overlap", "--step", "lock"]).exits(1);
     let records = project.records();
     assert!(findings(&records).contains("lock app.db: wrong sales"));

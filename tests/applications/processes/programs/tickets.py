@@ -8,6 +8,7 @@
 | two locks | the same, but the read has a transaction of its own |
 | one seat | the same, and the later one replaces the first as the only owner |
 | lock | the second waits |
+| one seat and a lock | the second is refused, and told that it is known if it asks again |
 | try-lock | the second gets 409 |
 
 SERVER is "threads", "processes" or "event loop".
@@ -55,6 +56,9 @@ def sell(database, buyer, tickets):
 
 def book_seat(database, buyer, tickets):
     if tickets == 0:
+        if DESIGN == "one seat and a lock":
+            database.execute("insert into sales values (?, 0)", [buyer])
+            database.execute("commit")
         return 422
     if tickets is not None:
         database.execute("replace into sales (rowid, buyer, has_ticket) values (1, ?, 1)", [buyer])
@@ -78,9 +82,9 @@ def handle(buyer):
             database.execute("begin immediate")
         except sqlite3.OperationalError:
             return 409
-        if DESIGN == "one seat":
-            return book_seat(database, buyer, early)
         tickets = look(database, buyer)
+        if DESIGN.startswith("one seat"):
+            return book_seat(database, buyer, tickets if DESIGN.endswith("lock") else early)
         if DESIGN == "check-then-act" and early is not None:
             tickets = database.execute("select tickets from stock").fetchone()[0]
         elif DESIGN in ("read-modify-write", "counts visits", "two locks") and tickets is not None:

@@ -24,6 +24,9 @@ const ROUNDS_MAX: usize = 3;
 /// A step gets so many further points for the calls of a series that is no loop.
 const SERIES_POINTS_MAX: usize = 24;
 
+/// So many locks of a file after one input are told apart.
+const LOCKS_MAX: usize = 8;
+
 /// Something about a point that may change the outcome of a fault there. Steps are given by their
 /// indices.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -252,14 +255,17 @@ impl<'a> Circumstances<'a> {
     fn add_series(&mut self, path: usize, each_time: &[Vec<usize>]) {
         let is_steady = each_time.iter().all(|calls| calls.len() == each_time[0].len());
         for calls in each_time.iter().filter(|calls| calls.len() > ROUNDS_MAX) {
-            let length = calls.len();
-            let is_series = match self.steps.points[calls[0]].action {
+            let action = &self.steps.points[calls[0]].action;
+            // The last locks may be the polls of a worker that waits for the next input.
+            let is_lock = matches!(action, Action::File(FileChange::Lock, _));
+            let length = if is_lock { LOCKS_MAX } else { calls.len() };
+            let is_series = match action {
                 Action::File(..) => true,
                 Action::Send(_) => is_steady && length <= SERIES_POINTS_MAX,
                 _ => false,
             };
             if is_series {
-                for (place, index) in calls.iter().enumerate() {
+                for (place, index) in calls.iter().take(length).enumerate() {
                     self.of_point[*index].push(Circumstance::InSeries { path, length, place });
                 }
             }

@@ -223,7 +223,12 @@ impl<'a> Survey<'a> {
             (Kind::ErrorReply, _) => vec![Form::Usual, Form::AfterEffect],
             (Kind::Overlap, Some(held)) => {
                 let copy = inputs.can_be_copied(held, self.gets_requests).then_some(Form::Usual);
-                let others = inputs.rivals(held).into_iter().map(|id| Form::With(id.to_string()));
+                let mut rivals = inputs.rivals(held);
+                // A program has many transactions that only read.
+                if is_lock(&self.steps.points[index]) && !self.follows_read(index) {
+                    rivals.truncate(1);
+                }
+                let others = rivals.into_iter().map(|id| Form::With(id.to_string()));
                 copy.into_iter().chain(others).collect()
             }
             _ => vec![Form::Usual],
@@ -255,15 +260,18 @@ impl<'a> Survey<'a> {
     }
 
     /// Whether a point is the first request after a read. The reads of a file are no points, so any
-    /// lock may be.
+    /// lock under which a file changes may be.
     fn follows_read(&self, index: usize) -> bool {
         let points = self.steps.points;
         let point = &points[index];
+        if is_lock(point) {
+            let next = points[index + 1..].iter().find(|later| later.node == point.node);
+            return next.is_some_and(|it| matches!(it.action, Action::File(..)) && !is_lock(it));
+        }
         let is_own_request = |it: &&Point| {
             it.node == point.node && server_of(it).is_some() && !is_named(it, &WITHOUT_DATA)
         };
-        is_lock(point)
-            || !is_read(point) && points[..index].iter().rfind(is_own_request).is_some_and(is_read)
+        !is_read(point) && points[..index].iter().rfind(is_own_request).is_some_and(is_read)
     }
 
     /// SIGTERM in a wait that ends with this step, as that for a batch does. A crash there leaves what one
