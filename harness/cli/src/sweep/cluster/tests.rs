@@ -221,7 +221,8 @@ fn crashed_places(step: &str, handle: impl Fn(&mut Run, u64)) -> BTreeSet<usize>
         run.call(("XREADGROUP orders", 100), 50 * MILLISECOND, (order, 0));
         handle(&mut run, order);
     }
-    let plan = planned(&run.points, &default_scope());
+    // Beside faults of the scenario, each chosen place has a run of its own.
+    let plan = planned(&run.points, &Scope { has_own_faults: true, ..default_scope() });
     let crashes = plan.trials.iter().filter(|it| it.kind == Kind::Crash && it.step == step);
     crashes.map(|trial| run.places[&trial.point.at_ns].1).collect()
 }
