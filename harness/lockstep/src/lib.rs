@@ -64,6 +64,7 @@ mod tap;
 mod thread;
 mod time;
 mod timers;
+mod transactions;
 mod watchdog;
 mod watchers;
 mod world;

@@ -1,22 +1,23 @@
 //! Recognises the calls with which a program begins a transaction under a lock of a file.
-//!
-//! SQLite makes these calls under a mutex that all threads of a process share, so a thread that is
-//! stalled in one of them also holds up the others. With a write-ahead log there is a better place.
-//! Each transaction begins with a lock for reading. If that is busy, SQLite tries again without telling
-//! the program, and soon sleeps between its attempts. So the lock is refused until that sleep.
+//! [`crate::transactions`] holds a thread up there.
 
 use crate::call::Call;
 use libc::*;
+use std::fs::File;
 use std::ops::{Range, RangeInclusive};
+use std::os::unix::fs::FileExt;
 
-/// SQLite's locks in a database file lie in this range. The second is the lock `RESERVED`, which
-/// makes a connection the writer if there is no write-ahead log.
+/// SQLite's locks in a database file lie in this range. Without a write-ahead log, a transaction begins
+/// with a shared lock of the first byte, and a commit with an exclusive one.
 const DATABASE_LOCKS: Range<i64> = 0x4000_0000..0x4000_0200;
-const RESERVED: i64 = DATABASE_LOCKS.start + 1;
+const PENDING: i64 = DATABASE_LOCKS.start;
 
 /// In the index of a write-ahead log, the locks of the readers are the bytes at these offsets.
 const WAL_READERS: RangeInclusive<i64> = 123..=127;
 const WAL_INDEX_SUFFIX: &str = "-shm";
+
+/// The byte at this offset of a database is 2 if the database has a write-ahead log.
+const WRITE_VERSION_AT: u64 = 18;
 
 /// The lock that a call asks for.
 #[derive(Clone, Copy)]
@@ -47,14 +48,32 @@ impl Lock {
         !self.is_exclusive && WAL_READERS.contains(&self.start)
     }
 
-    /// The file in which a transaction begins with this lock of `path`, if one does.
-    pub fn guarded_file(self, path: &str) -> Option<&str> {
-        match path.strip_suffix(WAL_INDEX_SUFFIX) {
-            Some(database) => self.is_of_wal_reader().then_some(database),
-            None => {
-                let is_of_writer = self.start == RESERVED || !DATABASE_LOCKS.contains(&self.start);
-                (self.is_exclusive && is_of_writer).then_some(path)
-            }
+    /// Whether it begins a transaction, provided that its file is a database with a rollback journal.
+    pub fn is_of_journal_reader(self) -> bool {
+        !self.is_exclusive && self.start == PENDING
+    }
+
+    /// Whether it begins a commit, provided that its file is a database with a rollback journal.
+    pub fn is_of_commit(self) -> bool {
+        self.is_exclusive && self.start == PENDING
+    }
+
+    /// The file in which a transaction begins with `call`, if one does. The call locks `path`.
+    pub fn guarded_file<'a>(self, call: &Call, path: &'a str) -> Option<&'a str> {
+        if let Some(database) = path.strip_suffix(WAL_INDEX_SUFFIX) {
+            self.is_of_wal_reader().then_some(database)
+        } else if DATABASE_LOCKS.contains(&self.start) {
+            (self.is_of_journal_reader() && !has_wal(call)).then_some(path)
+        } else {
+            self.is_exclusive.then_some(path)
         }
     }
+}
+
+/// Whether the database that a call locks has a write-ahead log.
+fn has_wal(call: &Call) -> bool {
+    let mut version = [0];
+    let file = File::open(call.thread.file(&format!("fd/{}", call.int(0))));
+    file.and_then(|file| file.read_exact_at(&mut version, WRITE_VERSION_AT)).is_ok()
+        && version == [2]
 }

@@ -48,7 +48,7 @@ impl World {
         }
         let (host, lock) = call.host.zip(Lock::of(call))?;
         let locked = path_of(call, call.int(0))?;
-        let path = Some(PathBuf::from(lock.guarded_file(&locked.to_string_lossy())?));
+        let path = Some(PathBuf::from(lock.guarded_file(call, &locked.to_string_lossy())?));
         self.report(host, Event::File { change: FileChange::Lock, path });
         Some(lock)
     }
@@ -220,7 +220,7 @@ fn change_by_descriptor(call: &Call) -> FileChange {
 }
 
 /// The path of an open file, as its host sees it. A file that has no name any more has none.
-fn path_of(call: &Call, fd: c_int) -> Option<PathBuf> {
+pub fn path_of(call: &Call, fd: c_int) -> Option<PathBuf> {
     let link = if fd == AT_FDCWD { "cwd".to_string() } else { format!("fd/{fd}") };
     let path = std::fs::read_link(call.thread.file(&link)).ok()?;
     (!path.to_string_lossy().ends_with(" (deleted)")).then_some(path)

@@ -9,9 +9,8 @@
 
 use crate::call::{Call, OnSignal, Outcome, SECOND};
 use crate::delay::{Delay, StallOrder};
-use crate::locks::Lock;
 use crate::preemption::{Ending, Moment, Preemption};
-use crate::stalls::DrawnThread;
+use crate::stalls::{DrawnThread, Transaction};
 use crate::thread::Origin;
 use crate::watchers::lock;
 use crate::world::World;
@@ -50,6 +49,9 @@ impl World {
 
     /// Whether a thread must not run now. If so, it is woken when its stalls are over.
     pub fn stays_stalled(&mut self, thread: Tracee) -> bool {
+        if matches!(self.stalls.transactions.get(&thread), Some(Transaction::MakingWay)) {
+            return false;
+        }
         let Some(end_ns) = self.stalls.end_ns(thread).filter(|end| *end > self.time.now) else {
             return false;
         };
@@ -61,20 +63,15 @@ impl World {
     /// outcome of that attempt. A stalled call counts as blocked, and is attempted after the stall.
     pub fn hold_before(&mut self, call: &Call) -> Option<Outcome> {
         let stalled = Outcome::Blocked(OnSignal::KeepsWaiting);
-        let busy = Outcome::Done((-libc::EAGAIN).into());
-        if self.stalls.at_next_sleep.contains_key(&call.thread) {
-            if call.number == libc::SYS_fcntl {
-                return Lock::of(call).filter(|lock| lock.is_of_wal_reader()).map(|_| busy);
-            }
-            let (fault, for_ns) = self.stalls.at_next_sleep.remove(&call.thread)?;
-            self.stall(fault, call.thread, for_ns);
-            return Some(stalled);
+        self.make_way_for(call);
+        if let Some(outcome) = self.hold_transaction(call) {
+            return Some(outcome);
         }
         if let Some(lock) = self.before_call(call) {
             let stalls = self.take_stalls();
-            if let (Some(stall), true) = (stalls.first(), lock.is_of_wal_reader()) {
-                self.stalls.at_next_sleep.insert(call.thread, *stall);
-                return Some(busy);
+            let is_of_sqlite = lock.is_of_wal_reader() || lock.is_of_journal_reader();
+            if let (Some(stall), true) = (stalls.first(), is_of_sqlite) {
+                return self.stall_transaction(call, lock, *stall);
             }
             for (fault, for_ns) in &stalls {
                 self.stall(*fault, call.thread, *for_ns);
@@ -125,7 +122,7 @@ impl World {
         stalls
     }
 
-    fn stall(&mut self, fault: usize, thread: Tracee, for_ns: Option<i64>) {
+    pub fn stall(&mut self, fault: usize, thread: Tracee, for_ns: Option<i64>) {
         self.stalls.begin(fault, thread, self.time.now, for_ns);
         // The thread's next turn sets the alarm for the end of the stall.
         self.thread(thread).waker.wake_by_ref();

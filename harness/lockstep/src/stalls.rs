@@ -5,6 +5,7 @@ use crate::call::MILLISECOND;
 use crate::preemption::Preemption;
 use aftermath_interpose::trace::step::Tracee;
 use std::collections::BTreeMap;
+use std::path::PathBuf;
 
 #[derive(Default)]
 pub struct Stalls {
@@ -12,9 +13,8 @@ pub struct Stalls {
     begun: Vec<Stall>,
     /// By fault, the threads that are to be stalled after their next call.
     pub drawn: BTreeMap<usize, DrawnThread>,
-    /// The threads whose [lock](crate::locks) is refused until they sleep, each with the fault that
-    /// then stalls it and the length of the stall.
-    pub at_next_sleep: BTreeMap<Tracee, (usize, Option<i64>)>,
+    /// The threads that a fault stalls at the start of a [transaction](crate::transactions).
+    pub transactions: BTreeMap<Tracee, Transaction>,
     pub preemptions: BTreeMap<usize, Preemption>,
     /// By fault, the number of its stalls.
     counts: BTreeMap<usize, u64>,
@@ -25,6 +25,17 @@ struct Stall {
     thread: Tracee,
     /// `None` if it lasts until its fault ends.
     until_ns: Option<i64>,
+}
+
+/// How far the stall of a transaction has come.
+pub enum Transaction {
+    /// The thread is still under SQLite's mutex. `journaled` is its database, if that has a rollback
+    /// journal.
+    Locking { fault: usize, for_ns: Option<i64>, journaled: Option<PathBuf> },
+    /// It is stalled with a lock for reading. `writer` has begun a commit in the same database.
+    Reading { database: PathBuf, writer: Option<Tracee> },
+    /// It runs in spite of its stall, to give that lock up.
+    MakingWay,
 }
 
 pub struct DrawnThread {

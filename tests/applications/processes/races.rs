@@ -14,7 +14,12 @@ outputs.stock = { sqlite = "app.db", sql = "select * from stock", key = ["id"] }
 "#;
 
 fn project(server: &str, design: &str, lines: &str) -> Project {
-    let vars = format!("vars = {{ SERVER = '{server}', DESIGN = '{design}' }}");
+    project_with_journal("wal", server, design, lines)
+}
+
+fn project_with_journal(journal: &str, server: &str, design: &str, lines: &str) -> Project {
+    let vars =
+        format!("vars = {{ SERVER = '{server}', DESIGN = '{design}', JOURNAL = '{journal}' }}");
     Project::of_program("tickets.py", &format!("{vars}{SCENARIO}{lines}"))
 }
 
@@ -86,8 +91,40 @@ fn a_request_is_also_held_up_before_it_takes_the_lock_of_sqlite() {
     }
 }
 
+/// The statuses of a sweep that holds requests up at the locks of a database with a rollback journal.
+fn statuses_with_journal(server: &str, design: &str) -> BTreeSet<Status> {
+    let project = project_with_journal("delete", server, design, "");
+    project.aftermath(&["sweep", "app.toml", "--faults", "overlap", "--step", "lock"]);
+    project.records().iter().map(|run| run.status).collect()
+}
+
+/// The other request must commit, wait and read while the held one has begun its transaction.
+#[test]
+#[ignore = "gate"]
+fn a_held_transaction_lets_other_threads_commit_without_a_write_ahead_log() {
+    let statuses = statuses_with_journal("threads", "counts visits and waits");
+    assert_eq!(statuses, [Status::Held, Status::Broken].into());
+}
+
 mod wide {
     use super::*;
+
+    #[test]
+    #[ignore = "wide"]
+    fn with_a_rollback_journal_only_the_racy_designs_break() {
+        for server in ["threads", "processes"] {
+            for (design, worst) in [
+                ("counts visits", Status::Broken),
+                ("counts visits and waits", Status::Broken),
+                ("two locks", Status::Broken),
+                ("counts visits under a lock", Status::Held),
+                ("try-lock", Status::Held),
+            ] {
+                let statuses = statuses_with_journal(server, design);
+                assert_eq!(statuses, [Status::Held, worst].into(), "{server}, {design}");
+            }
+        }
+    }
 
     #[test]
     #[ignore = "wide"]

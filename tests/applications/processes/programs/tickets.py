@@ -5,13 +5,15 @@
 | check-then-act | two copies of a request both find no sale |
 | read-modify-write | two buyers both find a ticket left |
 | counts visits | the same, but a write of another table comes first |
+| counts visits and waits | the same, and time passes between that write and the read |
 | two locks | the same, but the read has a transaction of its own |
 | one seat | the same, and the later one replaces the first as the only owner |
 | lock | the second waits |
+| counts visits under a lock | the second waits |
 | one seat and a lock | the second is refused, and told that it is known if it asks again |
 | try-lock | the second gets 409 |
 
-SERVER is "threads", "processes" or "event loop".
+SERVER is "threads", "processes" or "event loop". JOURNAL is SQLite's journal mode.
 """
 
 import asyncio
@@ -19,6 +21,7 @@ import json
 import os
 import socketserver
 import sqlite3
+import time
 from contextlib import closing
 from http.client import HTTPConnection
 from http.server import BaseHTTPRequestHandler, HTTPServer
@@ -26,8 +29,8 @@ from http.server import BaseHTTPRequestHandler, HTTPServer
 DESIGN = os.environ["DESIGN"]
 
 main_connection = sqlite3.connect("app.db")
-main_connection.executescript("""
-    pragma journal_mode = wal;
+main_connection.executescript(f"""
+    pragma journal_mode = {os.environ.get("JOURNAL", "wal")};
     create table if not exists sales (buyer, has_ticket);
     create table if not exists stock (id primary key, tickets);
     create table if not exists visits (buyer primary key);
@@ -72,8 +75,10 @@ def handle(buyer):
         checks.request("GET", "/fraud")
         checks.getresponse()
     with connect() as database:
-        if DESIGN == "counts visits":
+        if "counts visits" in DESIGN:
             database.execute("replace into visits values (?)", [buyer])
+        if DESIGN == "counts visits and waits":
+            time.sleep(0.3)
         if DESIGN == "two locks":
             database.execute("begin immediate")
         early = None if DESIGN.endswith("lock") else look(database, buyer)
@@ -87,7 +92,7 @@ def handle(buyer):
             return book_seat(database, buyer, tickets if DESIGN.endswith("lock") else early)
         if DESIGN == "check-then-act" and early is not None:
             tickets = database.execute("select tickets from stock").fetchone()[0]
-        elif DESIGN in ("read-modify-write", "counts visits", "two locks") and tickets is not None:
+        elif DESIGN != "check-then-act" and not DESIGN.endswith("lock") and tickets is not None:
             tickets = early
         sell(database, buyer, tickets)
         database.execute("commit")

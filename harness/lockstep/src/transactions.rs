@@ -1,0 +1,90 @@
+//! Stalls a thread at the start of a transaction of SQLite, in a way that lets other threads and
+//! processes finish theirs.
+//!
+//! SQLite takes its [locks](crate::locks) under a mutex that all threads of a process share, so the
+//! stall cannot begin in such a call.
+//!
+//! With a write-ahead log, SQLite tries a busy lock for reading again without telling the program, and
+//! soon sleeps between its attempts. So the lock is refused until that sleep.
+//!
+//! With a rollback journal, the program would see a refusal. So the thread gets its lock, and is
+//! stalled at its next call. That lock keeps others from committing. Once a writer sleeps to wait for
+//! it, the thread goes on, finds the database busy and gives its lock up. It is stalled again when it
+//! sleeps or sends.
+
+use crate::call::{Call, OnSignal, Outcome};
+use crate::locks::Lock;
+use crate::points::path_of;
+use crate::stalls::Transaction;
+use crate::world::World;
+use libc::*;
+
+const STALLED: Outcome = Outcome::Blocked(OnSignal::KeepsWaiting);
+const BUSY: Outcome = Outcome::Done(-EAGAIN as i64);
+
+const SLEEPS: [c_long; 2] = [SYS_nanosleep, SYS_clock_nanosleep];
+const SENDS: [c_long; 5] = [SYS_connect, SYS_sendto, SYS_sendmsg, SYS_write, SYS_writev];
+
+impl World {
+    /// Prepares the stall that a fault wants at a lock of SQLite. Returns the outcome of the call, unless
+    /// the kernel is to answer it.
+    pub fn stall_transaction(
+        &mut self,
+        call: &Call,
+        lock: Lock,
+        (fault, for_ns): (usize, Option<i64>),
+    ) -> Option<Outcome> {
+        let has_wal = lock.is_of_wal_reader();
+        let journaled = if has_wal { None } else { path_of(call, call.int(0)) };
+        let locking = Transaction::Locking { fault, for_ns, journaled };
+        self.stalls.transactions.insert(call.thread, locking);
+        has_wal.then_some(BUSY)
+    }
+
+    /// The outcome of a call, if the stall of its thread's transaction decides it.
+    pub fn hold_transaction(&mut self, call: &Call) -> Option<Outcome> {
+        match self.stalls.transactions.get(&call.thread)? {
+            Transaction::Locking { .. } if call.number == SYS_fcntl => {
+                Lock::of(call).filter(|lock| lock.is_of_wal_reader()).map(|_| BUSY)
+            }
+            Transaction::Locking { fault, for_ns, journaled } => {
+                let (fault, for_ns, journaled) = (*fault, *for_ns, journaled.clone());
+                self.stalls.transactions.remove(&call.thread);
+                if let Some(database) = journaled {
+                    let reading = Transaction::Reading { database, writer: None };
+                    self.stalls.transactions.insert(call.thread, reading);
+                }
+                self.stall(fault, call.thread, for_ns);
+                Some(STALLED)
+            }
+            Transaction::MakingWay
+                if !SLEEPS.contains(&call.number) && !SENDS.contains(&call.number) =>
+            {
+                None
+            }
+            Transaction::MakingWay | Transaction::Reading { .. } => {
+                self.stalls.transactions.remove(&call.thread);
+                self.stays_stalled(call.thread).then_some(STALLED)
+            }
+        }
+    }
+
+    /// Lets each stalled reader go on whose lock makes the caller wait.
+    pub fn make_way_for(&mut self, call: &Call) {
+        let mut woken = Vec::new();
+        for (reader, transaction) in &mut self.stalls.transactions {
+            let Transaction::Reading { database, writer } = transaction else { continue };
+            if *writer == Some(call.thread) && SLEEPS.contains(&call.number) {
+                *transaction = Transaction::MakingWay;
+                woken.push(*reader);
+            } else if Lock::of(call).is_some_and(Lock::is_of_commit)
+                && path_of(call, call.int(0)).as_ref() == Some(database)
+            {
+                *writer = Some(call.thread);
+            }
+        }
+        for reader in woken.iter().filter_map(|reader| self.threads.get(reader)) {
+            reader.waker.wake_by_ref();
+        }
+    }
+}
