@@ -113,7 +113,9 @@ impl<'a> Inputs<'a> {
         let messages = self.application.map_or(&[][..], |application| &application.messages);
         let mut rivals = Vec::from_iter(Some(held + 1).filter(|next| *next < messages.len()));
         let mut unmet = self.values[held].clone();
-        while let Some(last) = rivals.last().filter(|_| rivals.len() <= RELATED_MAX) {
+        while rivals.len() <= RELATED_MAX
+            && let Some(last) = rivals.last()
+        {
             unmet.retain(|word| !self.has(*last, held, word));
             let shared = |later: usize| unmet.iter().filter(|it| self.has(later, held, it)).count();
             let later = (held + 1..messages.len()).filter(|later| shared(*later) > 0);
@@ -143,9 +145,10 @@ fn words_of(message: &Message) -> BTreeSet<Word<'_>> {
     let mut field = None;
     let mut words = BTreeSet::new();
     for text in texts.flat_map(|text| text.split(is_separator)).filter(|word| !word.is_empty()) {
-        let is_number = text.parse::<i64>().is_ok();
-        words.insert((field.filter(|_| is_number), text));
-        if !is_number {
+        if text.parse::<i64>().is_ok() {
+            words.insert((field, text));
+        } else {
+            words.insert((None, text));
             field = Some(text);
         }
     }

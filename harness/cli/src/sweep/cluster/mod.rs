@@ -258,8 +258,11 @@ impl<'a> ClusterSweep<'a> {
         loop {
             tried.misses_recovery =
                 self.observe(&run, |it| Recovery::new(plan, it, &first.point).outlasts_load());
+            if !tried.misses_recovery {
+                break;
+            }
             let longer_ns = LONGER_AFTER_NS.into_iter().find(|longer_ns| *longer_ns > after_ns);
-            let Some(longer_ns) = longer_ns.filter(|_| tried.misses_recovery) else { break };
+            let Some(longer_ns) = longer_ns else { break };
             after_ns = longer_ns;
             let case = self.case_with(&[&Trial { after_ns, ..first.clone() }]);
             run = Cow::Owned(self.run(&case, 0, &RealRuns::default()).1);

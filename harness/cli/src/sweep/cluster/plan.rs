@@ -229,6 +229,6 @@ fn own_programs(Observed { points: all, roles, .. }: Observed) -> BTreeSet<Strin
         !roles.is_server(node) && (roles.is_application || !only_answers)
     };
     // A node of an application may do all its work on a timer.
-    let late = all.after_load.iter().filter(|_| roles.is_application);
+    let late = if roles.is_application { all.after_load.as_slice() } else { &[] };
     points.iter().chain(late).map(|point| &point.node).filter(is_own).cloned().collect()
 }

@@ -206,7 +206,7 @@ impl<'a> Survey<'a> {
             point: point.clone(),
             role: step.role.clone(),
             step: step.name.clone(),
-            before: next.filter(|_| kind.interrupts()).map(|next| next.action.phrase()),
+            before: if kind.interrupts() { next.map(|next| next.action.phrase()) } else { None },
             rank,
             is_at_reply: self.steps.step_of(index).is_none(),
             after_ns: 0,
@@ -243,8 +243,10 @@ impl<'a> Survey<'a> {
         let mut places = Vec::new();
         let mut earlier: BTreeMap<usize, usize> = BTreeMap::new();
         for index in self.candidates(step, Kind::Overlap) {
-            let held = inputs.current(self.steps.points[index].at_ns);
-            let Some(held) = held.filter(|_| self.follows_read(index)) else { continue };
+            if !self.follows_read(index) {
+                continue;
+            }
+            let Some(held) = inputs.current(self.steps.points[index].at_ns) else { continue };
             let round = earlier.entry(held).or_default();
             *round += 1;
             if !chosen.contains(&index) {
