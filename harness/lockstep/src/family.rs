@@ -141,6 +141,7 @@ impl World {
     }
 
     fn remove_thread(&mut self, id: Tracee) {
+        self.stalls.transactions.remove(&id);
         if let Some(thread) = self.threads.remove(&id) {
             self.alarms.remove(&(thread.alarm.unwrap_or_default(), id));
             self.process(thread.process).threads.remove(&id);

@@ -19,7 +19,7 @@
 //! | `file`, `socket`, `stream`, `watchers`, `procfs`, `socket_list` | what a descriptor stands for |
 //! | `filter`, `calls/` | which calls stop, and their answers |
 //! | `points`, `tap`, `locks` | what programs send, receive and do to files; halting them there |
-//! | `delay`, `stalls`, `stalling` | delaying one thread or one message |
+//! | `delay`, `stalls`, `stalling`, `transactions` | delaying one thread or one message |
 //! | `preemption` | drawing the calls at which threads are stalled |
 //! | `footprint` | which files the programs use |
 //! | `watchdog`, `stretch`, `cores` | the parts that live in real time |

@@ -69,8 +69,10 @@ impl World {
         }
         if let Some(lock) = self.before_call(call) {
             let stalls = self.take_stalls();
-            let is_of_sqlite = lock.is_of_wal_reader() || lock.is_of_journal_reader();
-            if let (Some(stall), true) = (stalls.first(), is_of_sqlite) {
+            let has_threads = self.processes[&call.process].threads.len() > 1;
+            let is_under_mutex =
+                lock.is_of_wal_reader() || lock.is_of_journal_reader() && has_threads;
+            if let (Some(stall), true) = (stalls.first(), is_under_mutex) {
                 return self.stall_transaction(call, lock, *stall);
             }
             for (fault, for_ns) in &stalls {

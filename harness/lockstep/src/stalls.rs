@@ -29,13 +29,20 @@ struct Stall {
 
 /// How far the stall of a transaction has come.
 pub enum Transaction {
-    /// The thread is still under SQLite's mutex. `journaled` is its database, if that has a rollback
+    /// The thread is still under SQLite's mutex. `journaled` is set if the database has a rollback
     /// journal.
-    Locking { fault: usize, for_ns: Option<i64>, journaled: Option<PathBuf> },
-    /// It is stalled with a lock for reading. `writer` has begun a commit in the same database.
-    Reading { database: PathBuf, writer: Option<Tracee> },
+    Locking { fault: usize, for_ns: Option<i64>, journaled: Option<Reader> },
+    /// It is stalled with a lock for reading.
+    Reading(Reader),
     /// It runs in spite of its stall, to give that lock up.
     MakingWay,
+}
+
+#[derive(Clone)]
+pub struct Reader {
+    pub database: PathBuf,
+    /// The thread that has begun a commit in this database, and so waits for the reader.
+    pub writer: Option<Tracee>,
 }
 
 pub struct DrawnThread {
@@ -48,6 +55,7 @@ impl Stalls {
     /// Begins a stall. Without a length, it lasts until its fault ends.
     pub fn begin(&mut self, fault: usize, thread: Tracee, now_ns: i64, for_ns: Option<i64>) {
         self.begun.retain(|stall| stall.end_ns() > now_ns);
+        self.transactions.remove(&thread);
         let until_ns = for_ns.map(|ns| now_ns.saturating_add(ns));
         self.begun.push(Stall { fault, thread, until_ns });
         *self.counts.entry(fault).or_default() += 1;

@@ -1,8 +1,8 @@
 //! Stalls a thread at the start of a transaction of SQLite, in a way that lets other threads and
 //! processes finish theirs.
 //!
-//! SQLite takes its [locks](crate::locks) under a mutex that all threads of a process share, so the
-//! stall cannot begin in such a call.
+//! SQLite takes its [locks](crate::locks) under a mutex that all threads of a process share. So the
+//! stall can begin in such a call only if the process has no other thread.
 //!
 //! With a write-ahead log, SQLite tries a busy lock for reading again without telling the program, and
 //! soon sleeps between its attempts. So the lock is refused until that sleep.
@@ -15,14 +15,14 @@
 use crate::call::{Call, OnSignal, Outcome};
 use crate::locks::Lock;
 use crate::points::path_of;
-use crate::stalls::Transaction;
+use crate::stalls::{Reader, Transaction};
 use crate::world::World;
 use libc::*;
 
 const STALLED: Outcome = Outcome::Blocked(OnSignal::KeepsWaiting);
 const BUSY: Outcome = Outcome::Done(-EAGAIN as i64);
 
-const SLEEPS: [c_long; 2] = [SYS_nanosleep, SYS_clock_nanosleep];
+const SLEEPS: [c_long; 4] = [SYS_nanosleep, SYS_clock_nanosleep, SYS_select, SYS_pselect6];
 const SENDS: [c_long; 5] = [SYS_connect, SYS_sendto, SYS_sendmsg, SYS_write, SYS_writev];
 
 impl World {
@@ -35,7 +35,8 @@ impl World {
         (fault, for_ns): (usize, Option<i64>),
     ) -> Option<Outcome> {
         let has_wal = lock.is_of_wal_reader();
-        let journaled = if has_wal { None } else { path_of(call, call.int(0)) };
+        let database = if has_wal { None } else { path_of(call, call.int(0)) };
+        let journaled = database.map(|database| Reader { database, writer: None });
         let locking = Transaction::Locking { fault, for_ns, journaled };
         self.stalls.transactions.insert(call.thread, locking);
         has_wal.then_some(BUSY)
@@ -47,14 +48,14 @@ impl World {
             Transaction::Locking { .. } if call.number == SYS_fcntl => {
                 Lock::of(call).filter(|lock| lock.is_of_wal_reader()).map(|_| BUSY)
             }
+            // The thread waits for the mutex, or wakes another that does.
+            Transaction::Locking { .. } if call.number == SYS_futex && is_at_mutex(call) => None,
             Transaction::Locking { fault, for_ns, journaled } => {
-                let (fault, for_ns, journaled) = (*fault, *for_ns, journaled.clone());
-                self.stalls.transactions.remove(&call.thread);
-                if let Some(database) = journaled {
-                    let reading = Transaction::Reading { database, writer: None };
-                    self.stalls.transactions.insert(call.thread, reading);
+                let journaled = journaled.clone();
+                self.stall(*fault, call.thread, *for_ns);
+                if let Some(reader) = journaled {
+                    self.stalls.transactions.insert(call.thread, Transaction::Reading(reader));
                 }
-                self.stall(fault, call.thread, for_ns);
                 Some(STALLED)
             }
             Transaction::MakingWay
@@ -62,7 +63,7 @@ impl World {
             {
                 None
             }
-            Transaction::MakingWay | Transaction::Reading { .. } => {
+            Transaction::MakingWay | Transaction::Reading(_) => {
                 self.stalls.transactions.remove(&call.thread);
                 self.stays_stalled(call.thread).then_some(STALLED)
             }
@@ -73,8 +74,14 @@ impl World {
     pub fn make_way_for(&mut self, call: &Call) {
         let mut woken = Vec::new();
         for (reader, transaction) in &mut self.stalls.transactions {
-            let Transaction::Reading { database, writer } = transaction else { continue };
-            if *writer == Some(call.thread) && SLEEPS.contains(&call.number) {
+            let is_stalled = matches!(transaction, Transaction::Reading(_));
+            let (Transaction::Reading(Reader { database, writer })
+            | Transaction::Locking { journaled: Some(Reader { database, writer }), .. }) =
+                transaction
+            else {
+                continue;
+            };
+            if is_stalled && *writer == Some(call.thread) && SLEEPS.contains(&call.number) {
                 *transaction = Transaction::MakingWay;
                 woken.push(*reader);
             } else if Lock::of(call).is_some_and(Lock::is_of_commit)
@@ -86,5 +93,14 @@ impl World {
         for reader in woken.iter().filter_map(|reader| self.threads.get(reader)) {
             reader.waker.wake_by_ref();
         }
+    }
+}
+
+/// Whether a call of `futex` is one that a plain mutex makes. Go, for one, sleeps with a timeout.
+fn is_at_mutex(call: &Call) -> bool {
+    match call.int(1) & FUTEX_CMD_MASK {
+        FUTEX_WAKE => true,
+        FUTEX_WAIT => call.pointer(3) == 0,
+        _ => false,
     }
 }

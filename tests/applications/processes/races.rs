@@ -124,6 +124,8 @@ mod wide {
                 assert_eq!(statuses, [Status::Held, worst].into(), "{server}, {design}");
             }
         }
+        let impatient = statuses_with_journal("processes", "counts visits and never waits");
+        assert!(impatient.contains(&Status::Broken), "{impatient:?}");
     }
 
     #[test]

@@ -6,6 +6,7 @@
 | read-modify-write | two buyers both find a ticket left |
 | counts visits | the same, but a write of another table comes first |
 | counts visits and waits | the same, and time passes between that write and the read |
+| counts visits and never waits | the same, and a busy database fails the request |
 | two locks | the same, but the read has a transaction of its own |
 | one seat | the same, and the later one replaces the first as the only owner |
 | lock | the second waits |
@@ -40,7 +41,7 @@ main_connection.close()
 
 
 def connect():
-    timeout = 0 if DESIGN == "try-lock" else 5
+    timeout = 0 if DESIGN in ("try-lock", "counts visits and never waits") else 5
     return closing(sqlite3.connect("app.db", isolation_level=None, timeout=timeout))
 
 

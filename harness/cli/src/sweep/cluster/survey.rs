@@ -267,8 +267,16 @@ impl<'a> Survey<'a> {
         let points = self.steps.points;
         let point = &points[index];
         if is_lock(point) {
-            let next = points[index + 1..].iter().find(|later| later.node == point.node);
-            return next.is_some_and(|it| matches!(it.action, Action::File(..)) && !is_lock(it));
+            let mut later = points[index + 1..].iter().filter(|later| later.node == point.node);
+            return match (later.next(), later.next().map(|it| &it.action)) {
+                // With a rollback journal, a transaction that is held up at its start has read by
+                // the time the other request commits, and then fails. So the one before it is held too.
+                (Some(next), Some(Action::File(_, path))) if is_lock(next) => {
+                    path.ends_with("-journal")
+                }
+                (Some(next), _) => matches!(next.action, Action::File(..)) && !is_lock(next),
+                (None, _) => false,
+            };
         }
         let is_own_request = |it: &&Point| {
             it.node == point.node && server_of(it).is_some() && !is_named(it, &WITHOUT_DATA)
