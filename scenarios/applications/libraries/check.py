@@ -22,9 +22,6 @@ FIRST_CELL = re.compile(r"\[\S+ (?P<version>\S+)\]\(\.\./(?P<scenario>\S+)\)(, (
 # The kinds of anomaly as the page names them, and their fields in a record's counts.
 KINDS = {"lost": "lost", "duplicated": "duplicates", "wrong": "wrong", "unexpected": "unexpected"}
 MAX_SEEDS = 5
-MAX_SIGNALS = 3
-# The calls of three jobs of which none is lost or repeated.
-CONTROL = "1 1 1"
 CRASHES = "--faults process-crash"
 # The options of the libraries that do not get a whole sweep of crashes, as the page gives them.
 OPTIONS = {
@@ -150,15 +147,9 @@ def repeat_kills(page: str) -> list[str]:
     """Runs each `kill.py` of the page. Its comment has the calls or rows of each job."""
     problems = []
     for command, expected in re.findall(r"^(.*/kill\.py .*?) +# (.*)$", page, re.MULTILINE):
-        # SIGTERM races with the task, so on a busy machine it can miss. A control has one try.
-        is_race = "--term" in command and expected != CONTROL
-        for _ in range(MAX_SIGNALS if is_race else 1):
-            arguments = shlex.split(command)
-            result = subprocess.run(arguments, cwd=HERE, capture_output=True, check=False)
-            calls = result.stdout.decode().rpartition(":")[2].strip()
-            print(f"{command}: {calls}")
-            if calls != CONTROL:
-                break
+        result = subprocess.run(shlex.split(command), cwd=HERE, capture_output=True, check=False)
+        calls = result.stdout.decode().rpartition(":")[2].strip()
+        print(f"{command}: {calls}")
         if result.returncode != 0:
             problems.append(f"{command} failed:\n{result.stderr.decode()}")
         elif calls != expected:
