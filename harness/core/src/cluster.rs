@@ -3,6 +3,7 @@
 
 use crate::application::{Application, ApplicationPlan};
 use crate::capabilities::Capabilities;
+use crate::computing::Computing;
 use crate::faults::FaultSettings;
 use crate::finding::Archiving;
 use crate::servers::Server;
@@ -78,6 +79,8 @@ pub struct ClusterSpec {
     pub version_from: Option<String>,
     /// Whether all processes run in virtual time, so that a seed gives the same run every time.
     pub deterministic: bool,
+    /// Set if computing takes time although the cluster is deterministic.
+    pub computing: Option<Computing>,
     /// Whether the result must say who led when. In real time that is always observed.
     pub needs_leaders: bool,
     /// After which faults the system is not meant to recover by itself.

@@ -262,6 +262,7 @@ mod tests {
         let plan = WorkloadPlan {
             follows_steps: false,
             observes_points: false,
+            charging: Default::default(),
             application: None,
             variant: String::new(),
             seed: 0,

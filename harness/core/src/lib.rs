@@ -8,6 +8,7 @@ pub mod application;
 pub mod capabilities;
 pub mod claims;
 pub mod cluster;
+pub mod computing;
 pub mod faults;
 pub mod final_phase;
 pub mod finding;

@@ -2,6 +2,7 @@
 //! faults are injected, and a final read follows healing. There is no reference run.
 
 use crate::application::{ApplicationPlan, Observation};
+use crate::computing::{CHARGES_FILE, Charge, Charging, EarlierCharges, Usage};
 use crate::injection::{HostEnd, HostFault, InjectedFault};
 use crate::points::Points;
 use aftermath_check::{Consumers, Isolation, Model, Operation, Rules, Tenure};
@@ -90,6 +91,8 @@ pub struct WorkloadPlan {
     /// Whether a deterministic cluster lists all points and log lines of its load. Only the
     /// simulator looks at this, so the run is the same either way.
     pub observes_points: bool,
+    /// Where its charges come from, if its cluster charges computing.
+    pub charging: Charging,
     /// What a run of an application sends and waits for; `None` if clients perform the workload.
     pub application: Option<ApplicationPlan>,
 }
@@ -150,6 +153,8 @@ pub struct Recorded {
     /// The points of a deterministic cluster: all of them if the plan follows steps or observes
     /// points, and otherwise the last ones of each node that crashed.
     pub points: Points,
+    /// The CPU time and the writes of the nodes of a deterministic cluster.
+    pub usage: Usage,
     /// What became of the inputs and outputs of an application.
     pub application: Observation,
     pub load_end_ns: Nanos,
@@ -160,6 +165,18 @@ pub struct Recorded {
     pub harness_ns: Nanos,
     /// The logs of nodes and clients, by file name. Long logs are cut in the middle.
     pub logs: Vec<(String, Vec<u8>)>,
+}
+
+impl Recorded {
+    /// Keeps the charges of the run and of its reference run beside the logs, if it has any.
+    pub fn add_charges_file(&mut self, reference: &[Charge]) {
+        if self.usage.is_charged() {
+            let charges =
+                EarlierCharges { run: self.usage.charges.clone(), reference: reference.to_vec() };
+            let json = serde_json::to_vec(&charges).expect("charges are numbers");
+            self.logs.push((CHARGES_FILE.to_string(), json));
+        }
+    }
 }
 
 /// One try of an operator's action on one node.

@@ -3,7 +3,9 @@
 //! Killed threads die side by side, in real time. Nothing else runs until all are gone, and they
 //! are then buried in the order of their ids.
 
+use crate::accounts::ProcessMeter;
 use crate::call::{Call, Failure, Outcome, Result, refuse};
+use crate::charging;
 use crate::procfs;
 use crate::thread::{Process, Thread};
 use crate::timers::ALARM;
@@ -61,6 +63,7 @@ impl World {
                 ref files,
                 has_signalfd,
                 fault_handler,
+                meter: ProcessMeter { is_serial, .. },
                 ..
             } = self.processes[&call.process];
             let files = files.clone();
@@ -74,6 +77,7 @@ impl World {
                 parent,
                 has_signalfd,
                 fault_handler,
+                meter: ProcessMeter { is_serial, ..ProcessMeter::default() },
                 ..Process::default()
             };
             self.processes.insert(child, process);
@@ -96,7 +100,9 @@ impl World {
         self.process(id).threads.clone().into_iter().for_each(|old| self.remove_thread(old));
         self.add_thread(id, id)?;
         self.thread(id).interruption = interruption;
+        let is_serial = self.accounts.computing.is_some() && charging::is_serial(id);
         let process = self.process(id);
+        process.meter.is_serial = is_serial;
         process.fault_handler = None;
         process.runs_agent_code = false;
         process.files.retain(|fd, _| fs::read_link(id.file(&format!("fd/{fd}"))).is_ok());

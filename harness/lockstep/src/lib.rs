@@ -21,16 +21,19 @@
 //! | `points`, `tap`, `locks` | what programs send, receive and do to files; halting them there |
 //! | `delay`, `stalls`, `stalling`, `transactions` | delaying one thread or one message |
 //! | `preemption` | drawing the calls at which threads are stalled |
+//! | `accounts`, `metering`, `charging`, `processor`, `speed` | measuring CPU time; letting it take time |
 //! | `footprint` | which files the programs use |
 //! | `watchdog`, `stretch`, `cores` | the parts that live in real time |
 
 #![cfg(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
 #![allow(non_upper_case_globals, reason = "libc's names of system calls")]
 
+mod accounts;
 mod activity;
 mod call;
 mod calls;
 mod changes;
+mod charging;
 mod cores;
 mod counter;
 mod delay;
@@ -41,18 +44,21 @@ mod footprint;
 mod hand_over;
 mod locks;
 mod memory;
+mod metering;
 mod notes;
 mod pace;
 mod pacing;
 mod place;
 mod points;
 mod preemption;
+mod processor;
 mod procfs;
 mod reaping;
 mod schedule;
 mod signals;
 mod socket;
 mod socket_list;
+mod speed;
 mod spins;
 mod stalling;
 mod stalls;
@@ -70,6 +76,7 @@ mod watchers;
 mod world;
 mod writes;
 
+pub use accounts::Metering;
 pub use aftermath_service::network::{Network, Unsent};
 pub use delay::{Delay, StallOrder};
 pub use supervisor::{Answer, Ending, Event, Host, HostProcess, Reaction, Supervisor};
@@ -91,13 +98,14 @@ pub fn run(
     hosts: Vec<Host>,
     seed: u64,
     supervisor: Box<dyn Supervisor>,
+    metering: Metering,
 ) -> io::Result<Ending> {
     // glibc aborts if `rseq` works before [`join`], and not for a later thread.
     command.env("GLIBC_TUNABLES", "glibc.pthread.rseq=0");
     if supervisor.watches_files() {
         command.env(footprint::LISTS_FILES, "1");
     }
-    world::World::start(command, hosts, seed, supervisor)?.run()
+    world::World::start(command, hosts, seed, supervisor, metering)?.run()
 }
 
 /// Hands the calls of this process to the one that has started it with [`run`].

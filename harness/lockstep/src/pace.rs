@@ -4,7 +4,7 @@
 //! - A *poller* sleeps for a few µs again and again, to look at what the other threads of its
 //!   process do. Go's `sysmon` is one. While those threads all wait, its sleep ends late.
 //! - In a *storm*, processes answer each other's messages at once and without end, as the voters of
-//!   Kafka do until one of them leads. Since a link has no latency and computing takes no time, a
+//!   Kafka do until one of them leads. Since a link has no latency and computing is free, a
 //!   second of that would have 400,000 calls. So each message of a storm takes some time.
 
 use crate::call::{MICROSECOND, MILLISECOND};

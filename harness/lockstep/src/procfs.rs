@@ -13,6 +13,7 @@ pub enum Volatile {
     /// Every number after the first word of a line is 0.
     Counters,
     Processors,
+    Online,
     Memory,
     Machine,
     Uptime,
@@ -56,7 +57,7 @@ impl Volatile {
             ["proc", .., "statm"] => Volatile::Fixed("4096 4096 0 0 0 0 0\n"),
             ["proc", .., "schedstat"] => Volatile::Fixed("0 0 0\n"),
             ["proc", .., "io" | "smaps" | "smaps_rollup" | "sockstat"] => Volatile::Counters,
-            ["sys", "devices", "system", "cpu", "online"] => Volatile::Fixed("0\n"),
+            ["sys", "devices", "system", "cpu", "online"] => Volatile::Online,
             ["sys", "fs", "cgroup", .., name] if name.ends_with(".stat") => Volatile::Counters,
             ["sys", "fs", "cgroup", .., name]
                 if name.ends_with(".current") || name.contains("usage") =>
@@ -68,7 +69,7 @@ impl Volatile {
     }
 
     /// What a program reads in place of the real text. Of a list of sockets, this is the heading.
-    pub fn text(self, real: &str, uptime_s: i64, draw: &mut Draw) -> String {
+    pub fn text(self, real: &str, uptime_s: i64, cores: u32, draw: &mut Draw) -> String {
         let by_line = |change: &dyn Fn(&str, &str) -> Option<String>| {
             let changed = |line| change(str::split(line, ':').next()?.trim(), line);
             real.lines().map(|line| changed(line).unwrap_or(line.into()) + "\n").collect()
@@ -79,6 +80,8 @@ impl Volatile {
             Volatile::Processors => {
                 by_line(&|key, _| (key == "cpu MHz").then(|| "cpu MHz\t\t: 1000.000".into()))
             }
+            Volatile::Online if cores == 1 => "0\n".into(),
+            Volatile::Online => format!("0-{}\n", cores - 1),
             Volatile::Memory => by_line(&|key, line| match key {
                 "MemTotal" => Some(with_numbers(line, MEMORY_BYTES >> 10)),
                 "MemFree" | "MemAvailable" => Some(with_numbers(line, MEMORY_BYTES >> 11)),
@@ -176,7 +179,7 @@ mod tests {
     use aftermath_core::seed::Seed;
 
     fn shown(path: &str, real: &str) -> Option<String> {
-        Some(Volatile::of(path)?.text(real, 7, &mut Seed(1).stream("test")))
+        Some(Volatile::of(path)?.text(real, 7, 1, &mut Seed(1).stream("test")))
     }
 
     #[test]

@@ -10,7 +10,8 @@ use aftermath_interpose::trace::step::{CounterTrap, Tracee};
 use std::hash::Hasher;
 use std::io;
 
-/// The virtual time that a scheduled call takes. The code between two calls takes none.
+/// The virtual time that a scheduled call takes. The code between two calls takes none, unless it
+/// is [charged](crate::charging).
 const CALL_NS: i64 = 2 * MICROSECOND;
 
 /// Linux wakes a sleeper up to so much later, by default.
@@ -60,9 +61,13 @@ impl World {
         self.hash.write_u64(self.network.hash);
         let hash = self.hash.finish();
         let has_succeeded = self.status == Some(0);
+        for process in Vec::from_iter(self.processes.keys().copied()) {
+            self.measure(process);
+        }
+        let usage = std::mem::take(&mut self.accounts).into_usage(self.time.now);
         self.end_all_processes()?;
         let notes = self.notes.into_sentences();
-        Ok(Ending { hash, refusal: self.refusal, notes, has_succeeded })
+        Ok(Ending { hash, refusal: self.refusal, notes, has_succeeded, usage })
     }
 
     fn deliver_due(&mut self) -> io::Result<()> {
@@ -72,6 +77,7 @@ impl World {
         }
         self.wake_changed_streams()?;
         self.expire_timers()?;
+        self.finish_work();
         while self.alarms.first().is_some_and(|(at, _)| *at <= self.time.now) {
             lock(&self.ready).extend(self.alarms.pop_first().map(|(_, id)| id));
         }
@@ -89,7 +95,8 @@ impl World {
     fn next_event(&self) -> Option<i64> {
         let packet = self.network.next_event().map(|ms| ms as i64 * MILLISECOND);
         let timers = self.timers.values().filter_map(|it| Some(self.time.due(it.host, it.next?)));
-        timers.chain(packet).chain(self.alarms.first().map(|(at, _)| *at)).min()
+        let alarm = self.alarms.first().map(|(at, _)| *at);
+        timers.chain(packet).chain(alarm).chain(self.next_end_of_work()).min()
     }
 
     fn pick(&mut self, last: Tracee) -> Option<Tracee> {
@@ -117,9 +124,10 @@ impl World {
         cores::bind(0, &mut self.core, core);
         cores::bind(id.id(), &mut self.thread(id).core, core);
         self.set_alarm(id, None);
-        if self.stays_stalled(id) {
+        if self.is_computing(id) || self.stays_stalled(id) {
             return Ok(());
         }
+        self.start_meter(id, process);
         self.activity.note_turn(self.processes[&process].host);
         // A thread that was woken goes on in the same turn, or another might take its signal.
         if self.thread(id).is_blocked && matches!(self.attempt(id)?, Outcome::Blocked(_)) {
@@ -127,7 +135,7 @@ impl World {
         }
         self.rouse_pollers(process);
         self.lend_time(id)?;
-        while !self.is_halted(id) && !self.stays_stalled(id) && self.run_to_call(id)? {
+        while !self.is_halted(id) && !self.stays_stalled(id) && self.reach_call(id)? {
             if self.report_file_use(id) {
                 continue;
             }
@@ -142,6 +150,14 @@ impl World {
             }
         }
         Ok(())
+    }
+
+    /// Returns whether a thread is at a call that can be attempted now.
+    fn reach_call(&mut self, id: Tracee) -> Result<bool> {
+        if std::mem::take(&mut self.thread(id).meter.is_held) {
+            return Ok(true);
+        }
+        Ok(self.run_to_call(id)? && !self.starts_computing(id))
     }
 
     /// Tries the call at which a thread has stopped. An interrupted call is `Unscheduled`.

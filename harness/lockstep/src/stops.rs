@@ -47,10 +47,10 @@ impl World {
         }
     }
 
-    /// Gives a thread its registers, with the time if its clocks are right.
+    /// Gives a thread its registers, with the time if its clocks are right and its work is free.
     pub fn lend_time(&mut self, id: Tracee) -> Result<()> {
         let host = self.processes[&self.threads[&id].process].host;
-        let is_right = self.time.clock(host) == Clock::default();
+        let is_right = self.time.clock(host) == Clock::default() && !self.needs_fresh_time(id);
         let now = self.time.now;
         let is_observer = host.is_some_and(|host| self.activity.is_observer(host));
         let registers = &mut self.thread(id).registers;
@@ -68,7 +68,10 @@ impl World {
     pub fn run_to_call(&mut self, id: Tracee) -> Result<bool> {
         let mut may_end_others = may_end_threads(self.thread(id).registers.orig_rax as c_long);
         let mut signal = 0;
-        let mut stepped = self.continue_spin(id)?;
+        let mut stepped = match self.thread(id).spin {
+            Some(_) => self.step_unmetered(id, World::continue_spin)?,
+            None => Stepped::Free,
+        };
         loop {
             let stop = match std::mem::replace(&mut stepped, Stepped::Free) {
                 Stepped::Parked => return Ok(false),
@@ -92,7 +95,7 @@ impl World {
                     }
                 }
                 Stop::Signal(SIGSTOP) if self.thread(id).interruption.is_some() => {
-                    stepped = self.look_for_spin(id)?;
+                    stepped = self.step_unmetered(id, World::look_for_spin)?;
                 }
                 Stop::Cloned => return self.adopt_child(id).map(|()| false),
                 Stop::Signal(SIGSEGV) if self.read_counter(id)? => return Ok(false),
@@ -104,6 +107,24 @@ impl World {
                 _ => return refuse("a 32-bit system call"),
             }
         }
+    }
+
+    /// Single-steps a thread. The steps are no work of its own, and neither is the time for which it has
+    /// spun.
+    fn step_unmetered(
+        &mut self,
+        id: Tracee,
+        steps: fn(&mut World, Tracee) -> Result<Stepped>,
+    ) -> Result<Stepped> {
+        let process = self.thread(id).process;
+        let work_ns = self.read_meter(process);
+        let stepped = steps(self, id)?;
+        self.process(process).meter.stops = 0;
+        self.read_meter(process);
+        if !matches!(stepped, Stepped::Parked) {
+            self.book(process, work_ns);
+        }
+        Ok(stepped)
     }
 
     /// Stores the registers of a thread that has run, and counts its readings of the clock.
@@ -145,6 +166,10 @@ impl World {
             }
             let Stop::Ended(status) = stop else {
                 let report = self.watchdog.after_stop();
+                let process = self.threads.get(&id).map(|thread| thread.process);
+                if let Some(process) = process.and_then(|id| self.processes.get_mut(&id)) {
+                    process.meter.stops += 1;
+                }
                 if report.interruption.is_some() {
                     self.thread(id).interruption = report.interruption;
                 }

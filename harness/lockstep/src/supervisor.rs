@@ -2,6 +2,7 @@
 
 use crate::delay::{Delay, StallOrder};
 use crate::tap::Transfer;
+use aftermath_core::computing::Usage;
 use aftermath_core::finding::Access;
 use aftermath_core::points::FileChange;
 use aftermath_interpose::trace::{Begun, Clock, Cut, SyncCall};
@@ -147,6 +148,7 @@ pub enum Reaction {
     DropAndHalt,
 }
 
+#[derive(Default)]
 pub struct Ending {
     /// Of all scheduled calls, with their threads, results and times, and of all packets.
     pub hash: u64,
@@ -156,4 +158,6 @@ pub struct Ending {
     pub notes: Vec<String>,
     /// Whether the command has exited with status 0.
     pub has_succeeded: bool,
+    /// Its samples have the times of the simulator, and the numbers of hosts.
+    pub usage: Usage,
 }

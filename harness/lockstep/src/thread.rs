@@ -1,5 +1,6 @@
 //! What the tracer knows of a thread and of a process.
 
+use crate::accounts::{ProcessMeter, ThreadMeter};
 use crate::file::File;
 use crate::pace::Pace;
 use crate::supervisor::Syncing;
@@ -40,6 +41,7 @@ pub struct Thread {
     /// Set while it is parked in a loop.
     pub spin: Option<Spin>,
     pub pace: Pace,
+    pub meter: ThreadMeter,
     /// The real core to which it is bound.
     pub core: Option<usize>,
 }
@@ -118,6 +120,7 @@ impl Thread {
             interruption: None,
             spin: None,
             pace: Pace::default(),
+            meter: ThreadMeter::default(),
             core: None,
         }
     }
@@ -179,6 +182,7 @@ pub struct Process {
     pub is_refused: bool,
     /// The virtual time that its calls have taken.
     pub cpu_ns: i64,
+    pub meter: ProcessMeter,
 }
 
 /// The action of a process that catches SIGSEGV.

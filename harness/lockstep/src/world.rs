@@ -1,5 +1,6 @@
 //! The state of a run. The other modules add their methods to it.
 
+use crate::accounts::{Accounts, Metering};
 use crate::activity::Activity;
 use crate::call::Call;
 use crate::changes::Changes;
@@ -46,6 +47,7 @@ pub struct World {
     pub awaiting_halt: Watchers,
     pub traffic: Traffic,
     pub stalls: Stalls,
+    pub accounts: Accounts,
     pub time: Time,
     pub timers: BTreeMap<u64, Timer>,
     pub network: Network,
@@ -78,6 +80,7 @@ impl World {
         hosts: Vec<Host>,
         seed: u64,
         supervisor: Box<dyn Supervisor>,
+        metering: Metering,
     ) -> io::Result<World> {
         let seed = Seed(seed);
         let addresses = Vec::from_iter(hosts.iter().map(|it| it.address));
@@ -98,6 +101,7 @@ impl World {
             awaiting_halt: Watchers::default(),
             traffic: Traffic::default(),
             stalls: Stalls::default(),
+            accounts: Accounts::new(metering),
             timers: BTreeMap::new(),
             network: Network::new(&addresses, seed.stream("loss")).map_err(io::Error::other)?,
             streams: Streams::new()?,

@@ -13,6 +13,7 @@ const CLUSTER_KEYS: &[&str] = &[
     "needs",
     "here",
     "deterministic",
+    "computing",
     "observe_leaders",
     "needs_operator",
 ];

@@ -14,7 +14,7 @@ use crate::values::{
     Ticks, Time, TupleRange,
 };
 use crate::version::FORMAT_VERSION;
-use crate::workload_sections::{ActionTable, Client, Nodes, Vars, Workload};
+use crate::workload_sections::{ActionTable, Client, ComputingTable, Nodes, Vars, Workload};
 use crate::worlds::Worlds;
 use aftermath_core::claims::Claims;
 use aftermath_core::cluster::NeedsOperator;
@@ -153,6 +153,9 @@ pub struct Run {
     /// Whether a cluster runs in virtual time, where a seed gives the same run every time. In an
     /// application the default is true.
     pub deterministic: bool,
+    /// With this table, the measured CPU time of the nodes' programs takes virtual time, so that
+    /// recovery times include it. Runs of one seed then differ. It is ignored in real time.
+    pub computing: Option<ComputingTable>,
     /// Whether a deterministic cluster polls `leads` throughout the run, which is slow. It does so
     /// anyway for `workload.single_leader`, or if `expect` has `split_brain`.
     pub observe_leaders: bool,

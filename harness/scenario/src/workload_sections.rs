@@ -5,6 +5,7 @@ use crate::values::{Positive, Share, Span, Time};
 use aftermath_core::check::{Consumers, DataType, Isolation, Keys, Model};
 use aftermath_core::claims::Claims;
 use aftermath_core::cluster::{Action, ClientSpec, FinalRead, HOSTS_MAX, RANDOM, Role};
+use aftermath_core::computing::Computing;
 use aftermath_core::workload::{self, Burst};
 use aftermath_record::words::list;
 use aftermath_systems::protocol::Nanos;
@@ -278,6 +279,26 @@ impl Client {
     pub fn of(client: &ClientSpec, timeout_ns: Nanos) -> Client {
         let ClientSpec { run, count, final_read } = client.clone();
         Client { run: Some(run), count: Some(count), timeout: Time(timeout_ns), final_read }
+    }
+}
+
+#[derive(Clone, Debug, SmartDefault, Serialize, Deserialize, JsonSchema)]
+#[serde(default)]
+pub struct ComputingTable {
+    /// The cores of each node, which its threads and processes share.
+    #[default = 1]
+    #[schemars(range(min = 1, max = 64))]
+    pub cores: u32,
+    /// The write bandwidth of each node's disk. A sync waits until the file's new bytes are
+    /// written. 0 is unlimited.
+    #[default = 500_000_000]
+    #[schemars(range(min = 0, max = 1_000_000_000_000_u64), extend("x-unit" = "Bytes"))]
+    pub disk_bytes_per_s: u64,
+}
+
+impl ComputingTable {
+    pub fn of(Computing { cores, disk_bytes_per_s }: Computing) -> ComputingTable {
+        ComputingTable { cores, disk_bytes_per_s }
     }
 }
 

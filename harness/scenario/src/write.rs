@@ -16,7 +16,7 @@ use crate::settings::sound;
 use crate::swarm::{Drawn, Swarm};
 use crate::system::System;
 use crate::values::{BugName, PipelineName, StrategyName, Time, TupleRange};
-use crate::workload_sections::{ActionTable, Client, Nodes, Workload};
+use crate::workload_sections::{ActionTable, Client, ComputingTable, Nodes, Workload};
 use aftermath_core::cluster::ClusterSpec;
 use aftermath_systems::dataflow::OperatorSpec;
 use aftermath_systems::options::{OptionDoc, OptionKind, Options, format_duration};
@@ -251,6 +251,7 @@ fn add_cluster(run: &mut Run, spec: &ClusterSpec, source: &ClusterSource) {
     run.needs = spec.needs.clone();
     run.needs.retain(|name, _| !source.needs_of_recipes.contains(name));
     run.deterministic = spec.deterministic;
+    run.computing = spec.computing.map(ComputingTable::of);
     run.needs_operator = spec.needs_operator;
 }
 

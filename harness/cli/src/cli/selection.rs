@@ -275,12 +275,20 @@ pub fn describe(scenario: &Scenario, campaign: &Campaign) -> String {
 fn virtual_time(blocks: &[Block]) -> String {
     let deterministic = blocks.iter().filter(|block| block.case.is_deterministic_cluster());
     let names = distinct(deterministic.clone().map(|block| format!("\"{}\"", block.case.name())));
+    let is_charged = |block: &&Block| block.case.cluster().is_some_and(|it| it.computing.is_some());
+    let computing = match deterministic.clone().filter(is_charged).count() {
+        0 => "computing takes no time",
+        all if all == deterministic.clone().count() => {
+            "they include measured CPU time, and so vary"
+        }
+        _ => "computing takes time only in cases with [computing]",
+    };
     let which = match deterministic.count() {
         0 => return String::new(),
         all if all == blocks.len() => String::new(),
         _ => format!(" in {}", list(names)),
     };
-    format!("  times are virtual{which}: computing takes no time\n")
+    format!("  times are virtual{which}: {computing}\n")
 }
 
 /// How many rows of each recorded stream are malformed and left out, if any are.

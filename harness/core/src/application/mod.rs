@@ -50,6 +50,11 @@ pub struct Application {
 }
 
 impl Application {
+    /// When the last message before the probe is due.
+    pub fn last_input_ns(&self) -> Nanos {
+        self.messages.iter().rev().nth(1).map_or(0, |message| message.due_ns)
+    }
+
     /// The number of its clients.
     pub fn clients(&self) -> u32 {
         1 + self.outputs.len() as u32

@@ -6,6 +6,7 @@
 
 use aftermath_core::application::{Application, ApplicationPlan, PlannedSend};
 use aftermath_core::cluster::ClusterSpec;
+use aftermath_core::computing::Charging;
 use aftermath_core::seed::Seed;
 use aftermath_core::workload::{LongOutage, WorkloadPlan};
 use aftermath_systems::protocol::{MILLISECOND, Nanos, SECOND};
@@ -86,6 +87,7 @@ pub fn reference(
     let mut plan =
         WorkloadPlan { seed: 0, faults: Vec::new(), follows_steps: false, ..run.clone() };
     plan.observes_points = false;
+    plan.charging = Charging::Free;
     // These two decide only how long faults can come. A sweep changes them from run to run.
     plan.workload.length_ns = 0;
     plan.workload.after_ns = 0;

@@ -4,6 +4,7 @@ use super::application;
 use super::instants::{Instants, Ordinal, each_with_instant, with_instants};
 use super::workload::{instants, payloads};
 use aftermath_core::cluster::{FOLLOWER, LEADER};
+use aftermath_core::computing::Charging;
 use aftermath_core::faults::Effect;
 use aftermath_core::hosts::{HostAt, HostFault, HostPlace, HostsPlan, Input, PointKind};
 use aftermath_core::seed::Seed;
@@ -90,6 +91,7 @@ pub fn workload_run(
         latency_ns: config.latency_ns,
         follows_steps: faults.iter().any(|fault| matches!(fault.at, HostAt::Step { .. })),
         observes_points: false,
+        charging: Charging::Like(config.charges.run.clone()),
         faults,
         timeout_ns: config.patience_ns,
         drain_ns: config.drain_within_ns.unwrap_or(default_drain_ns),

@@ -59,7 +59,21 @@ impl World {
             return fail(EINVAL);
         }
         let syncs = call.thread.syncs(call.number, call.args).map_err(Failure::untraceable)?;
-        self.begin_syncs(call, &syncs, 0)
+        let writing_ns = match call.number {
+            SYS_fsync | SYS_fdatasync => self.queue_sync_of(call, call.int(0))?,
+            // Writes to mapped files are not counted.
+            SYS_msync => 0,
+            _ => self.queue_sync(call, None),
+        };
+        self.begin_syncs(call, &syncs, writing_ns, 0)
+    }
+
+    /// The time that the disk needs for the unsynced bytes of the file `fd`, ns.
+    fn queue_sync_of(&mut self, call: &Call, fd: c_int) -> Result<i64> {
+        match self.file(call, fd)?.kind {
+            Kind::Disk(inode) => Ok(self.queue_sync(call, Some(inode))),
+            _ => Ok(0),
+        }
     }
 
     /// Starts the syncs of a call that will end with this `result`. Every kind of sync comes here:
@@ -68,8 +82,15 @@ impl World {
     /// call ── 0.5 to 1.5 ms, and the delay of a slow disk ──▶ data is durable, and the call returns
     /// ```
     ///
-    /// What other threads write in that time is not covered.
-    fn begin_syncs(&mut self, call: &Call, syncs: &[SyncCall], result: i64) -> Result {
+    /// If the disk has a speed, it needs `writing_ns` more. What other threads write in that time is
+    /// not covered.
+    fn begin_syncs(
+        &mut self,
+        call: &Call,
+        syncs: &[SyncCall],
+        writing_ns: i64,
+        result: i64,
+    ) -> Result {
         let Some(host) = call.host else { return Ok(Outcome::Done(result)) };
         let root = call.thread.file("root");
         let mut begun = Vec::new();
@@ -79,7 +100,7 @@ impl World {
         }
         let delay = begun.iter().map(|sync| sync.delay).max().unwrap_or_default();
         let usual_ns = SYNC_NS + self.schedule.below(2 * SYNC_NS as u64) as i64;
-        let takes_ns = usual_ns.saturating_add(delay.as_nanos() as i64);
+        let takes_ns = usual_ns.saturating_add(writing_ns).saturating_add(delay.as_nanos() as i64);
         let wait = self.wait_state(call);
         wait.deadline = None;
         wait.syncing = Some(Syncing { syncs: begun, takes_ns, result });
@@ -131,12 +152,14 @@ impl World {
     pub(super) fn finish_write(
         &mut self,
         call: &Call,
+        fd: c_int,
         write: Option<SynchronousWrite>,
         result: i64,
     ) -> Result {
         let Some(write) = write.filter(|_| result > 0) else { return Ok(Outcome::Done(result)) };
         let sync = write.leave(result as u64).map_err(Failure::untraceable)?;
-        self.begin_syncs(call, &[sync], result)
+        let writing_ns = self.queue_sync_of(call, fd)?;
+        self.begin_syncs(call, &[sync], writing_ns, result)
     }
 
     /// Lets the kernel make a call, and tells the supervisor if that has set the length of a file.
@@ -210,6 +233,7 @@ impl World {
             && let Kind::Disk(inode) = self.file(call, fd)?.kind
         {
             if changes_file {
+                self.forget_unsynced(call, inode);
                 self.stamp(call, fd, inode);
             }
             // With `O_PATH`, the kernel ignores the other flags.
@@ -262,8 +286,9 @@ impl World {
         let result = self.run_and_note_cut(call)?;
         if result >= 0 {
             self.stamp(call, fd, inode);
+            self.count_written(call, fd, inode, result as u64);
             self.thread(call.thread).idle_calls = 0;
         }
-        self.finish_write(call, write, result)
+        self.finish_write(call, fd, write, result)
     }
 }

@@ -54,7 +54,7 @@ impl World {
         Ok(Outcome::Done(0))
     }
 
-    /// Reports that a thread may run on core 0 only. The result is the size of the mask in bytes.
+    /// Reports that a thread may run on each core of its host. The result is the size of the mask in bytes.
     ///
     /// ```c
     /// int sched_getaffinity(pid_t pid, size_t cpusetsize, cpu_set_t *mask);
@@ -66,7 +66,8 @@ impl World {
         if cpusetsize < WORD {
             return fail(EINVAL);
         }
-        call.write_words(mask, &[1])?;
+        let cores = u64::MAX >> (u64::BITS - self.visible_cores(call.process));
+        call.write_words(mask, &[cores as i64])?;
         Ok(Outcome::Done(WORD as i64))
     }
 

@@ -97,7 +97,7 @@ impl World {
         match moved {
             Ok(result) => {
                 self.count_moved(call, result.max(0) as usize);
-                self.finish_write(call, write, result)
+                self.finish_write(call, fd_out, write, result)
             }
             // If the target has room, the source must have been empty.
             Err(Failure::Errno(EAGAIN)) if target.events(None) & WRITABLE != 0 => {

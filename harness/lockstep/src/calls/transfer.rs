@@ -71,7 +71,8 @@ impl World {
         let Ok(real) = std::fs::read(proc_path(call, fd)) else { return fail(ESRCH) };
         let real = String::from_utf8_lossy(&real);
         let uptime_s = self.time.monotonic(call.host) / SECOND;
-        let mut text = volatile.text(&real, uptime_s, &mut self.randomness);
+        let mut text =
+            volatile.text(&real, uptime_s, self.visible_cores(call.process), &mut self.randomness);
         if let Volatile::Sockets(list) = volatile {
             text += &self.list_sockets(call.host, list);
         }

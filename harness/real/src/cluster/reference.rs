@@ -6,6 +6,7 @@
 
 use super::sandbox::{self, exchange::Purpose};
 use aftermath_core::cluster::ClusterSpec;
+use aftermath_core::computing::Charging;
 use aftermath_core::workload::{LongOutage, Recorded, WorkloadPlan};
 
 /// Excuses a permanent outage that also occurs without faults.
@@ -17,6 +18,7 @@ pub fn check_outage(spec: &ClusterSpec, plan: &WorkloadPlan, run: &mut Recorded)
     plan.faults.clear();
     plan.follows_steps = false;
     plan.observes_points = false;
+    plan.charging = Charging::default();
     plan.workload.length_ns = run.load_end_ns;
     // An error here must not discard what the run itself has found.
     let reference = match sandbox::respond(spec, &plan, Purpose::Reference) {

@@ -7,6 +7,7 @@ use crate::plan::application::{Variation, reference};
 use aftermath_core::application::cells::{CALL_NUMBER, FILE};
 use aftermath_core::application::{Application, Row};
 use aftermath_core::cluster::ClusterSpec;
+use aftermath_core::computing::Charging;
 use aftermath_core::hosts::RunError;
 use aftermath_core::workload::{Recorded, WorkloadPlan};
 use aftermath_record::record::Record;
@@ -71,6 +72,7 @@ impl<'a> ApplicationCase<'a> {
             record(&ApplicationRun { run, spec, application, expectation, references }, id);
         if let (Ok(recorded), Ok(expectation)) = (&mut result, expectation) {
             add_row_files(application, recorded, &expectation.plain);
+            recorded.add_charges_file(&expectation.plain.usage.charges);
         }
         (record, result)
     }
@@ -105,7 +107,11 @@ impl<'a> ApplicationCase<'a> {
         plan: &WorkloadPlan,
         variation: &Variation,
     ) -> Result<Arc<Recorded>, String> {
-        let plan = reference(plan, self.spec, self.application, variation);
+        let mut plan = reference(plan, self.spec, self.application, variation);
+        // The times of this run say when rows are due, and of the others only the rows matter.
+        if *variation == Variation::Plain {
+            plan.charging = Charging::Like(self.case.config.charges.reference.clone());
+        }
         let run = self.case.config.service.hosts.record_reference(&plan);
         let run = run.map_err(|why| why.to_string())?;
         match &run.impossible {

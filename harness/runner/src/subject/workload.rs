@@ -11,6 +11,7 @@ use crate::judge::history::{HistoryRun, record};
 use crate::judge::record::RunId;
 use crate::plan::{WHOLE, workload_run};
 use aftermath_core::check::Operation;
+use aftermath_core::computing::Charging;
 use aftermath_core::hosts::{Capabilities, Request, RunError};
 use aftermath_core::seed::Seed;
 use aftermath_core::sorting::sort_by_key;
@@ -133,6 +134,7 @@ impl<'a> WorkloadSubject<'a> {
                     check_outage(hosts, plan, recorded);
                     let outliving = outliving::with_workload(&case.config, plan, &recorded.faults);
                     recorded.doubts.extend(outliving);
+                    recorded.add_charges_file(&[]);
                 }
                 (record(&HistoryRun { scenario, case, plan, result: &result, folder }, id), result)
             }
@@ -154,8 +156,9 @@ impl<'a> WorkloadSubject<'a> {
             && let (Ok(first), Some(history)) = (&run.result, &mut run.record.history)
         {
             let plan = self.plan(id);
-            let plan =
+            let mut plan =
                 self.application().map_or(plan.clone(), |application| application.informed(&plan));
+            plan.charging = Charging::Like(first.usage.charges.clone());
             let second = self.case.config.service.hosts.record(&plan);
             let is_same =
                 |second: Recorded| second.hash == first.hash && second.history == first.history;

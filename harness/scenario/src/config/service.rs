@@ -5,6 +5,7 @@ use crate::system::System;
 use crate::values::Time;
 use aftermath_core::claims::Claims;
 use aftermath_core::cluster::ClusterSpec;
+use aftermath_core::computing::EarlierCharges;
 use aftermath_core::hosts::Capabilities;
 use aftermath_core::workload::Workload;
 use aftermath_core::{Registry, ServiceEntry};
@@ -95,6 +96,8 @@ pub struct ServiceConfig {
     pub cluster: Option<ClusterSpec>,
     /// Set together with `cluster`.
     pub source: Option<Arc<ClusterSource>>,
+    /// The charges that its runs take from an earlier one. No scenario sets them.
+    pub charges: Arc<EarlierCharges>,
     /// How the comparison of systems names it.
     pub system: Option<System>,
 }

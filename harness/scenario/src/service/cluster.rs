@@ -59,6 +59,7 @@ pub fn read(reader: &Reader, settings: &Settings) -> Option<ServiceConfig> {
         workload: Some(workload),
         cluster: Some(spec),
         source: Some(Arc::new(source)),
+        charges: Arc::default(),
         system,
     })
 }

@@ -293,6 +293,7 @@ pub fn read(reader: &Reader, mut settings: Settings) -> Vec<ServiceConfig> {
         workload: workload.clone().map(|(workload, _)| workload),
         cluster: None,
         source: None,
+        charges: Default::default(),
         system: system.clone(),
     };
     let variants = match &engine {

@@ -4,9 +4,10 @@ use crate::recipes::invalid_variable;
 use crate::run::Reader;
 use crate::settings::Settings;
 use crate::values::Span;
-use crate::workload_sections::{Client, Nodes};
+use crate::workload_sections::{Client, ComputingTable, Nodes};
 use aftermath_core::ServiceEntry;
 use aftermath_core::cluster::{ClientSpec, ClusterSpec, FOLLOWER, HOSTS_MAX, LEADER, OTHERS, Role};
+use aftermath_core::computing::Computing;
 use aftermath_core::workload::Workload;
 use aftermath_tables::diagnostic::{Problem, suggest};
 use serde_json::Value;
@@ -26,6 +27,7 @@ pub const KEYS: &[&str] = &[
     "needs",
     "here",
     "deterministic",
+    "computing",
     "observe_leaders",
     "needs_operator",
     "workload",
@@ -79,10 +81,17 @@ pub fn read(settings: &Settings, folder: PathBuf) -> Option<ClusterSpec> {
         needs,
         version_from,
         deterministic: is_on("deterministic"),
+        computing: computing(settings),
         needs_leaders: is_on("observe_leaders") || is_on("workload.single_leader"),
         needs_operator: settings.read("needs_operator").unwrap_or_default(),
         application: None,
     })
+}
+
+fn computing(settings: &Settings) -> Option<Computing> {
+    settings.get("computing")?;
+    let ComputingTable { cores, disk_bytes_per_s } = settings.read("computing")?;
+    Some(Computing { cores, disk_bytes_per_s })
 }
 
 /// The backend of a cluster, which tables call by its workload.

@@ -87,7 +87,7 @@ fn a_default_is_the_value_of_a_key_that_is_left_out() {
     // `malformed` is for recorded events, and the minimal scenario has generated ones.
     let defaults = keys().into_iter().filter(|(_, key, _)| key != "malformed");
     // A file is about a dataflow, a service, an engine or a cluster. `[system]` needs a name.
-    let others = ["service", "engine", "client", "workload", "system"];
+    let others = ["service", "engine", "client", "workload", "computing", "system"];
     let defaults = defaults.filter(|(section, ..)| !others.contains(&section.as_str()));
     let defaults = defaults.filter(|(_, _, schema)| !schema["default"].is_null());
     let defaults: Vec<_> = defaults.collect();

@@ -59,6 +59,7 @@ fn leadership_gained_after_a_blocking_call_starts_after_it() {
     let plan = WorkloadPlan {
         follows_steps: false,
         observes_points: false,
+        charging: Default::default(),
         application: None,
         variant: String::new(),
         seed: 7,

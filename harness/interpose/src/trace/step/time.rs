@@ -83,3 +83,15 @@ impl Loader {
         tracee.write(auxiliary(tracee, libc::AT_RANDOM as usize)?, &random)
     }
 }
+
+impl Tracee {
+    /// The CPU time of all threads of this process, ns; `None` if it is gone.
+    pub fn cpu_ns(self) -> Option<i64> {
+        // This is what `clock_getcpuclockid` returns: the scheduler's clock of a process.
+        let clock = !self.id() << 3 | 2;
+        let mut time = libc::timespec { tv_sec: 0, tv_nsec: 0 };
+        // SAFETY: the kernel writes one `timespec`.
+        let result = unsafe { libc::syscall(libc::SYS_clock_gettime, clock, &raw mut time) };
+        (result == 0).then_some(time.tv_sec * 1_000_000_000 + time.tv_nsec)
+    }
+}

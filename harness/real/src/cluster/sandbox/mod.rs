@@ -167,6 +167,7 @@ fn make_data(maker: &ClusterSpec, plan: &WorkloadPlan, target: &Path) -> io::Res
         faults: Vec::new(),
         follows_steps: false,
         observes_points: false,
+        charging: Default::default(),
         application: None,
         ..plan.clone()
     };

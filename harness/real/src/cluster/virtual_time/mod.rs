@@ -12,6 +12,7 @@
 //! | `points/` | names what the nodes do, and finds the point that a fault waits for |
 //! | `delays` | finds the call or the message that a stall or a delay hits |
 //! | `footprint` | lists the variables and files that a run uses, for an archive |
+//! | `usage` | says whose CPU time is measured or charged |
 //! | `orders` | what the controller and the agents ask of the simulator |
 
 #[cfg(all(target_arch = "x86_64", target_env = "gnu"))]
@@ -23,3 +24,5 @@ pub mod orders;
 mod points;
 #[cfg_attr(not(all(target_arch = "x86_64", target_env = "gnu")), path = "no_simulator.rs")]
 pub mod simulator;
+#[cfg(all(target_arch = "x86_64", target_env = "gnu"))]
+mod usage;

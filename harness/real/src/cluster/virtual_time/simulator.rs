@@ -8,6 +8,7 @@ use super::delays::Delays;
 use super::footprint::Footprint;
 use super::orders::{Order, watches_points};
 use super::points::Watch;
+use super::usage;
 use crate::cluster::host::syncs::Syncs;
 use crate::cluster::host::topology::Topology;
 use crate::cluster::sandbox::exchange::{self, Response};
@@ -70,13 +71,14 @@ pub fn run(
         stop_ns: None,
         disks: hosts.iter().map(disk).collect(),
     };
-    let ending = aftermath_lockstep::run(controller, hosts, plan.seed, Box::new(faults));
-    let Ending { hash, refusal, notes, has_succeeded } = ending.unwrap_or_else(|error| {
+    let metering = usage::metering(spec, plan);
+    let ending = aftermath_lockstep::run(controller, hosts, plan.seed, Box::new(faults), metering);
+    let Ending { hash, refusal, notes, has_succeeded, usage } = ending.unwrap_or_else(|error| {
         let why = format!(
             "aftermath cannot trace its own children ({error}): it needs Linux 5.11 with seccomp and \
              ptrace, and no debugger around it"
         );
-        Ending { hash: 0, refusal: Some(why), notes: Vec::new(), has_succeeded: false }
+        Ending { refusal: Some(why), ..Ending::default() }
     });
     let mut response = match refusal {
         _ if has_succeeded => exchange::read_response(Path::new("."))?,
@@ -90,6 +92,7 @@ pub fn run(
     }
     footprint.map_or(Ok(()), |footprint| footprint.borrow().write())?;
     response.recorded.notes.extend(notes);
+    response.recorded.usage = usage::since_load(usage, watch.borrow().origin_ns());
     response.recorded.points = watch.borrow_mut().take_points(plan, &response.recorded);
     exchange::write_response(response)
 }

@@ -63,6 +63,7 @@ impl Fixture {
             deterministic: false,
             needs_leaders: true,
             needs_operator: Default::default(),
+            computing: None,
             application: None,
         };
         let workload = Workload {
@@ -85,6 +86,7 @@ impl Fixture {
         let plan = WorkloadPlan {
             follows_steps: false,
             observes_points: false,
+            charging: Default::default(),
             application: None,
             variant: String::new(),
             seed: 1,

@@ -116,6 +116,14 @@ impl Watch {
         self.phase = Phase::Load { origin_ns };
     }
 
+    /// The time of the simulator at which the clock of the plan stood at 0, once the load has started.
+    pub fn origin_ns(&self) -> Option<i64> {
+        match self.phase {
+            Phase::Startup => None,
+            Phase::Load { origin_ns } | Phase::Finish { origin_ns } => Some(origin_ns),
+        }
+    }
+
     /// From now on no fault starts. A crash after the load would hit the checks of the final phase,
     /// whose writes are not in the history.
     pub fn end_load(&mut self) {
