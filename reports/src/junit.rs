@@ -15,6 +15,7 @@ use aftermath_terminal::cells::{self, claimed, statuses};
 use aftermath_terminal::columns;
 use aftermath_terminal::failure::Failure;
 use aftermath_terminal::history_summary;
+use aftermath_terminal::untimed;
 use elements::{TOLD, output_properties, plain, run, said};
 use quick_junit::{NonSuccessKind, Property, TestCase, TestCaseStatus, TestSuite};
 
@@ -177,6 +178,7 @@ fn evidence(report: &Report, row: &Row) -> String {
     text.extend(checks.map(|check| check + "\n"));
     text.extend(caveats::of_rows(std::slice::from_ref(row)).into_iter().map(|line| line + "\n"));
     if let Some(runs) = &row.history {
+        text.extend(untimed::notes(row).into_iter().map(|line| line + "\n"));
         text.extend(runs.example().map(run));
         return text;
     }
@@ -216,6 +218,9 @@ fn properties(row: &Row) -> Vec<Property> {
         list.push(Property::new(format!("{title} ({clock}mean)"), mean));
     }
     list.extend(output_properties(row, ""));
+    if row.application().is_some() && row[Quantity::UntimedWork].n > 0 {
+        list.push(Property::new(format!("{} (worst)", untimed::TITLE), plain(&untimed::cell(row))));
+    }
     list
 }
 

@@ -630,7 +630,7 @@ pub fn application(case: &str, seed: u64) -> Record {
         acknowledged: 10,
         outputs: vec![output("mails", true, 200), output("payments", false, 1_000 + 200 * seed)],
         quiet_ns: 130_000 * MS,
-        cost: Some(Cost { inputs: 10, calls: 42, syncs: 20, bytes: 9_100 }),
+        cost: Some(Cost { inputs: 10, calls: 42, syncs: 20, bytes: 9_100, ..Cost::default() }),
         ..Application::default()
     });
     record

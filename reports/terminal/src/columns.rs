@@ -5,7 +5,7 @@
 //! different things. The terminal's table of strategies has room for only a few columns, and
 //! chooses them itself.
 
-use crate::operations;
+use crate::{operations, untimed};
 use aftermath_record::format::quantity::Quantity;
 use aftermath_record::summary::{Row, cost};
 
@@ -38,6 +38,7 @@ const OF_HISTORIES: &[Column] = &[
     column(Quantity::Stopped, "downtime", Shown::IfMeasured),
     column(Quantity::DowntimeAfterHealing, "downtime after healing", Shown::IfMeasured),
     column(Quantity::NormalAgain, "recovery time", Shown::IfMeasured),
+    column(Quantity::UntimedWork, untimed::TITLE, Shown::IfMeasured),
     column(Quantity::BytesPerWrite, "bytes per write", Shown::IfMeasured),
 ];
 
@@ -46,6 +47,9 @@ const OF_APPLICATIONS: &[Column] = &[
     column(Quantity::CallsPerInput, "calls per input", Shown::IfMeasured),
     column(Quantity::SyncsPerInput, "syncs per input", Shown::IfMeasured),
     column(Quantity::BytesPerInput, "bytes per input", Shown::IfMeasured),
+    column(Quantity::SavedBytesPerInput, "written per input", Shown::IfMeasured),
+    column(Quantity::CpuPerInput, "CPU per input", Shown::IfMeasured),
+    column(Quantity::RowLatency, "p99 latency", Shown::IfMeasured),
 ];
 
 struct Column {

@@ -341,6 +341,7 @@ fn notes_on_times(row: &Row) -> Vec<String> {
 pub(crate) fn notes_on_results(row: &Row) -> Vec<String> {
     let Some(runs) = &row.history else { return Vec::new() };
     let mut notes = timed_crashes::notes(row);
+    notes.extend(crate::untimed::notes(row));
     if runs.ended_a_sweep {
         notes.push("the sweep tried no step, because its run without faults did not hold".into());
     }

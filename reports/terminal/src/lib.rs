@@ -48,6 +48,7 @@ pub mod steps;
 pub mod systems;
 pub mod table;
 pub mod timed_crashes;
+pub mod untimed;
 pub mod worst;
 
 // `sample` is a file of aftermath-record, and imports these modules from the top of its crate.

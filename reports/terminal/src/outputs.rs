@@ -7,6 +7,7 @@
 use crate::fields::{Field, Role, Table, means};
 use crate::grid::{Cell, DIM};
 use crate::history_summary::{Finding, name};
+use crate::untimed;
 use aftermath_record::format::quantity::Quantity;
 use aftermath_record::format::record::Status;
 use aftermath_record::summary::application_runs::OutputRuns;
@@ -141,6 +142,9 @@ pub fn table(rows: &[Row]) -> Table {
         }
         fields.push(line.guarantee());
         fields.extend(columns.iter().map(|(quantity, title, _)| line.number(*quantity, title)));
+        if rows.iter().any(|row| row[Quantity::UntimedWork].n > 0) {
+            fields.push(Field::number(untimed::TITLE, untimed::cell(line.row)));
+        }
         table.push(fields);
     }
     table
@@ -152,6 +156,7 @@ pub fn costs(rows: &[Row]) -> Table {
         (Quantity::CallsPerInput, "calls"),
         (Quantity::SyncsPerInput, "syncs"),
         (Quantity::BytesPerInput, "bytes"),
+        (Quantity::SavedBytesPerInput, "written"),
     ];
     let mut table = Table::new();
     for row in rows.iter().filter(|row| row[Quantity::CallsPerInput].n > 0) {

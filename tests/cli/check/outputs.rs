@@ -29,7 +29,7 @@ fn measured(duplicates: [u64; 2]) -> Rows {
             definition: Vec::new(),
         });
     }
-    let cost = Some(Cost { inputs: 10, calls: 42, syncs: 20, bytes: 9_000 });
+    let cost = Some(Cost { inputs: 10, calls: 42, syncs: 20, bytes: 9_000, ..Cost::default() });
     records[0].history = Some(Box::new(History {
         application: Some(Application { outputs, cost, ..Application::default() }),
         ..History::default()

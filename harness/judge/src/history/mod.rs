@@ -12,6 +12,7 @@
 //! | When were only some keys or clients down? | `parts` |
 //! | When did throughput recover? | `recovery` |
 //! | Which downtime and recovery time follow from these? | `availability` |
+//! | How much work is missing from these times? | `untimed` |
 //! | When were writes lost, and how did each client and node fare? | `tally` |
 //! | At which steps of real programs did the faults come? | `steps` |
 //! | Which calls does the sequence diagram of a fault show? | `diagram` |
@@ -36,6 +37,7 @@ mod stuck;
 mod tally;
 #[cfg(test)]
 mod tests;
+mod untimed;
 
 use crate::record::{Measurements, RunDescription, RunId, build};
 use crate::service::{injected, unreached};
@@ -61,6 +63,7 @@ pub use early_ack::mark_early_acknowledgement;
 pub use evidence::ended;
 use load::Load;
 use std::hash::{Hash, Hasher};
+pub use untimed::untimed_work_ns;
 
 /// A run of a workload.
 pub struct HistoryRun<'a> {
@@ -105,6 +108,7 @@ fn judge(run: &HistoryRun, id: RunId, backend: Capabilities, custom: Option<Chec
     };
     let mut history = History { stale: history.count(kind::STALE), ..history };
     history.notes.extend(checked.notes);
+    history.untimed_work_ns = untimed_work_ns(&history, recorded);
     if history.count(kind::LOST) > Some(0) {
         mark_lost(&mut history, &load);
         mark_early_acknowledgement(&mut history);
@@ -210,6 +214,8 @@ pub fn outline(run: &HistoryRun, recorded: &Recorded) -> History {
         steps: steps::describe(plan, recorded, case.config.cluster.as_ref()),
         notes: recorded.notes.iter().cloned().chain(missed_notes).collect(),
         left_out,
+        is_charged: recorded.usage.is_charged(),
+        probe_ns: recorded.usage.probe_ns,
         startup_ns: recorded.startup_ns,
         harness_ns: recorded.harness_ns,
         folder: run.folder.clone(),

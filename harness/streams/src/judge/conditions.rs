@@ -33,6 +33,7 @@ pub fn conditions(case: &Comparison, observed: &Guarantee) -> Conditions {
     let is_steady = without_fault.is_none() && overload.is_none() && timeouts.is_none();
     let is_bounded = observed.memory_bounded.unwrap_or_else(|| !claims_unbounded(reference));
     Conditions {
+        input_too_short: false,
         deduplicating_reader: deduplicating_reader(case).filter(|_| !observed.duplicates),
         without_fault,
         checkpoint_timeouts: timeouts,

@@ -85,4 +85,13 @@ pub struct Cost {
     pub syncs: u64,
     /// The bytes that the application's own programs sent to other nodes and received from them.
     pub bytes: u64,
+    /// The bytes that all nodes and servers wrote to files; `None` in records of earlier releases.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub saved_bytes: Option<u64>,
+    /// The CPU time of all nodes and servers; `None` unless computing is charged.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub cpu_ns: Option<u64>,
+    /// The 99th percentile of the time from an input to its rows; `None` if no row names an input.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub latency_p99_ns: Option<u64>,
 }

@@ -52,6 +52,9 @@ pub struct Conditions {
     /// more.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub time_error_ppm: Option<u64>,
+    /// Whether the input of an application ended before its stepped fault had met the longest recovery.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub input_too_short: bool,
 }
 
 /// A reader that hides repeated outputs, by its value of `sink.reads`.

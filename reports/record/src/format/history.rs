@@ -154,6 +154,16 @@ pub struct History {
     /// The inputs and outputs of an application; `None` if clients performed a workload.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub application: Option<Application>,
+    /// Whether measured CPU time took virtual time. The times of such a run vary.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_charged: bool,
+    /// In such a run, the CPU time of a fixed piece of work, which tells how fast the machine was.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub probe_ns: Option<u64>,
+    /// The CPU time that a recovery in virtual time took on its busiest node, and that is in neither
+    /// its downtime nor its recovery time; `None` if that is little. It is measured, so it varies.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub untimed_work_ns: Option<u64>,
     /// What else a reader of the result should know.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub notes: Vec<String>,

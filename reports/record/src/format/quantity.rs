@@ -373,6 +373,22 @@ quantities! {
     /// Bytes that an application's programs send and receive per input, without faults.
     BytesPerInput "overhead.bytes_per_input", Count, Mean("bytes_per_input_mean"),
         Cost c => per_input(c.bytes, c);
+    /// Bytes written to files per input of an application, without faults, those of its servers
+    /// included.
+    SavedBytesPerInput "overhead.saved_bytes_per_input", Count, Mean("saved_bytes_per_input_mean"),
+        Cost c => c.saved_bytes.and_then(|bytes| per_input(bytes, c));
+    /// CPU time per input of an application, without faults, that of its servers included; needs
+    /// `[computing]`.
+    CpuPerInput "overhead.cpu_per_input", Nanoseconds, Mean("cpu_per_input_mean_ms"),
+        Cost c => c.cpu_ns.and_then(|ns| per_input(ns, c));
+    /// 99th percentile of the time from an input of an application to the rows that name it, without
+    /// faults.
+    RowLatency "overhead.row_latency", Nanoseconds, Mean("row_latency_mean_ms"),
+        Cost c => c.latency_p99_ns;
+    /// CPU time of real programs that their downtime and recovery time leave out, because computing
+    /// takes no virtual time; none if it is below 150 ms or a tenth of the recovery time.
+    UntimedWork "recovery.untimed_work", Nanoseconds, Max("untimed_work_max_ms"),
+        History h => h.untimed_work_ns;
 }
 
 /// A total for one input. It is rounded up, so that a small cost never reads as none.
@@ -427,6 +443,10 @@ impl Quantity {
         Quantity::Stopped,
         Quantity::NormalAgain,
     ];
+
+    /// The costs of an application that only some runs measure.
+    pub const FURTHER_COSTS: [Quantity; 3] =
+        [Quantity::SavedBytesPerInput, Quantity::CpuPerInput, Quantity::RowLatency];
 
     /// The costs of one input of an application.
     pub const PER_INPUT: [Quantity; 3] =
@@ -498,6 +518,7 @@ impl Quantity {
         match self.entry().read {
             Read::Any(read) => read(record),
             Read::Cost(read) => read(application.cost.as_ref()?),
+            Read::History(read) if self == Quantity::UntimedWork => read(record.history.as_ref()?),
             _ if self == Quantity::Acknowledged => {
                 let history = record.history.as_ref()?;
                 let has_sent = history.ok + history.failed + history.unknown > 0;
@@ -540,15 +561,20 @@ impl Quantity {
     /// Whether a run of an application can have the quantity.
     pub fn fits_applications(self) -> bool {
         Quantity::OF_OUTPUTS.contains(&self)
-            || self == Quantity::Acknowledged
+            || matches!(self, Quantity::Acknowledged | Quantity::UntimedWork)
             || matches!(self.entry().read, Read::Any(_) | Read::Cost(_))
     }
 
     /// The quantity that takes the place of this one in an application, which has inputs where a
-    /// workload has writes. The short name `network` thus fits both.
+    /// workload has writes. The short names `network`, `storage` and `latency` thus fit both.
     #[must_use]
     pub fn for_applications(self) -> Quantity {
-        if self == Quantity::BytesPerWrite { Quantity::BytesPerInput } else { self }
+        match self {
+            Quantity::BytesPerWrite => Quantity::BytesPerInput,
+            Quantity::SavedBytes => Quantity::SavedBytesPerInput,
+            Quantity::LatencyP99 => Quantity::RowLatency,
+            _ => self,
+        }
     }
 
     /// Whether only runs that are judged by their history have the quantity. Files about other runs

@@ -581,6 +581,22 @@ impl Computer {
 pub const LAG_MARGIN: u64 = 50_000;
 
 impl Record {
+    /// Whether measured CPU time took virtual time in the run.
+    pub fn is_charged(&self) -> bool {
+        self.history.as_ref().is_some_and(|history| history.is_charged)
+    }
+
+    /// The CPU time of a fixed piece of work in a run that has measured its charges.
+    pub fn probe_ns(&self) -> Option<u64> {
+        self.history.as_ref()?.probe_ns
+    }
+
+    /// The longest time between two reads of an output of an application; 0 in any other run.
+    pub fn poll_ns(&self) -> u64 {
+        let outputs = self.application().into_iter().flat_map(|application| &application.outputs);
+        outputs.map(|output| output.period_ns).max().unwrap_or(0)
+    }
+
     /// Whether reports must name no guarantee for this run. The counts are checked too, because
     /// older records have no `unproven`.
     pub fn is_unproven(&self) -> bool {

@@ -20,6 +20,7 @@ impl Conditions {
         self.scale = self.scale.max(other.scale);
         self.pipelined_regions = self.pipelined_regions.max(other.pipelined_regions);
         self.skipped_checkpoints |= other.skipped_checkpoints;
+        self.input_too_short |= other.input_too_short;
         self.time_error_ppm = self.time_error_ppm.max(other.time_error_ppm);
     }
 }

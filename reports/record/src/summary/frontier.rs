@@ -89,7 +89,7 @@ impl Observed {
     }
 }
 
-/// Why a value that was measured after a short uptime says nothing about a long one.
+/// Why a measured value says nothing about the same job in production.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Drift {
     /// The tuples retained for replay grow with the stream.
@@ -98,6 +98,10 @@ pub enum Drift {
     Overloaded,
     /// Checkpoints time out without a fault.
     TimesOut,
+    /// The recovery of a real program does much work that takes no time.
+    Untimed,
+    /// The input of an application is too short to show its longest recovery.
+    CutShort,
 }
 
 impl Drift {
@@ -108,6 +112,10 @@ impl Drift {
             Some(Drift::Grows)
         } else if (grows || lags) && row.conditions.overload.is_some() {
             Some(Drift::Overloaded)
+        } else if grows && row[Quantity::UntimedWork].n > 0 {
+            Some(Drift::Untimed)
+        } else if grows && row.conditions.input_too_short {
+            Some(Drift::CutShort)
         } else {
             (grows && row.conditions.checkpoint_timeouts.is_some()).then_some(Drift::TimesOut)
         }
@@ -260,6 +268,8 @@ impl Drift {
         match self {
             Drift::Grows => format!("{title} grows with uptime"),
             Drift::Overloaded => format!("overloaded, so {title} depends on uptime"),
+            Drift::Untimed => format!("{title} leaves out much CPU time; add [computing]"),
+            Drift::CutShort => format!("{title} may be longer with more input"),
             Drift::TimesOut => format!("checkpoints time out, so {title} depends on uptime"),
         }
     }

@@ -76,17 +76,20 @@ pub struct Axes {
 impl Axes {
     /// The quantities for the rows of one scenario. The defaults are the recovery time, or the
     /// downtime if no row has one, and the overhead. Those of an application are the downtime and
-    /// the calls per input.
+    /// the calls per input, unless it steps its fault or charges computing. It is then compared as a
+    /// stream job is, by its recovery time and the bytes that it writes.
     pub fn quantities(self, rows: &[Row]) -> [Quantity; 2] {
         let has_history = rows.iter().any(|row| row.history.is_some());
         let overhead = if has_history { Quantity::BytesPerWrite } else { cost::of(rows).quantity };
         let recovery = Quantity::NormalAgain;
         let is_measured = rows.iter().any(|row| Extent::of(row, recovery).is_some());
         let time = if is_measured { recovery } else { Quantity::Stopped };
-        let [x, y] = if is_application(rows) {
-            [Quantity::Stopped, Quantity::CallsPerInput]
-        } else {
+        let [x, y] = if !is_application(rows) {
             [time, overhead]
+        } else if rows.iter().any(|row| row.is_charged || row.stepping.is_some()) {
+            [time, Quantity::SavedBytesPerInput]
+        } else {
+            [Quantity::Stopped, Quantity::CallsPerInput]
         };
         [(self.x, x), (self.y, y)]
             .map(|(chosen, default)| chosen.map_or(default, |measure| measure.quantity_in(rows)))

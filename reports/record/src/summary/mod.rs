@@ -34,6 +34,7 @@ pub mod frontier;
 pub mod harm;
 pub mod history_runs;
 pub mod measure;
+pub mod noise;
 pub mod overview;
 mod progress;
 mod report;

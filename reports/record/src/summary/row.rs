@@ -81,6 +81,8 @@ pub struct Row {
     pub unreached: u64,
     /// Runs of real processes in which the machine was too busy to measure times.
     pub untimed: u64,
+    /// Whether measured CPU time took virtual time in some run, so that its numbers vary.
+    pub is_charged: bool,
     /// Runs without a history that recovered more than once. Their `recovery.*` times are those of
     /// the last fault.
     pub recovered_again: u64,
@@ -386,6 +388,7 @@ impl Row {
             inconclusive: None,
             unreached: 0,
             untimed: 0,
+            is_charged: false,
             recovered_again: 0,
             has_merged_times: false,
             stepping: None,
@@ -476,6 +479,7 @@ impl Row {
         self.stepping = self.stepping.max(record.step.map(Step::stepping));
         self.has_merged_times |= record.has_merged_times();
         self.untimed += u64::from(record.computer.as_ref().is_some_and(Computer::is_busy));
+        self.is_charged |= record.is_charged();
         self.cross_checked += u64::from(record.run.world == BOTH);
     }
 

@@ -333,6 +333,16 @@ pub fn witness(w: &Witness) -> String {
     format!("{}: {}: expected {}; observed {}{at}", w.checker, w.subject, w.expected, w.observed)
 }
 
+/// Says that downtime and recovery time lack some CPU time, in one run or in the worst of several.
+pub fn untimed_work(ns: u64, is_worst: bool) -> String {
+    let up_to = if is_worst { "up to " } else { "" };
+    format!(
+        "downtime and recovery time leave out {up_to}{} of CPU time, because computing takes no \
+         virtual time; add [computing] to the scenario to count it",
+        time(ns as f64)
+    )
+}
+
 /// The name of a quantity in sentences and on axes.
 pub fn title(quantity: Quantity) -> &'static str {
     match quantity {
@@ -345,6 +355,10 @@ pub fn title(quantity: Quantity) -> &'static str {
         Quantity::CallsPerInput => "calls per input",
         Quantity::SyncsPerInput => "syncs per input",
         Quantity::BytesPerInput => "bytes per input",
+        Quantity::SavedBytesPerInput => "bytes written per input",
+        Quantity::CpuPerInput => "CPU time per input",
+        Quantity::RowLatency => "p99 latency of rows",
+        Quantity::UntimedWork => "untimed CPU time",
         Quantity::FromResends => "rows from resends",
         Quantity::CpuPerOutput => "CPU per output",
         Quantity::Saves => "saves to storage",

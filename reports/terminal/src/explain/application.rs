@@ -6,12 +6,14 @@ use aftermath_record::format::record::{Record, Status};
 use aftermath_record::words::history::duration;
 use aftermath_record::words::outcome::NO_GUARANTEE;
 use aftermath_record::words::{
-    amount, application as words, counted, guarantee, in_unit, list, title,
+    amount, application as words, counted, guarantee, in_unit, list, title, untimed_work,
 };
 
 /// A line for each output, one for the cost, and the notes on both.
 pub(super) fn measurements(record: &Record, application: &Application) -> Vec<String> {
     let mut lines: Vec<String> = application.outputs.iter().map(output).collect();
+    let untimed_ns = record.history.as_ref().and_then(|history| history.untimed_work_ns);
+    lines.extend(untimed_ns.map(|ns| untimed_work(ns, false)));
     lines.extend(cost(record));
     for output in application.outputs.iter().filter(|output| !output.left_out.is_empty()) {
         lines.push(words::left_out(&output.name, &output.left_out));
@@ -59,9 +61,10 @@ fn rows(output: &Output) -> String {
 /// "without faults: calls per input 4.2, syncs per input 2 and bytes per input 910".
 fn cost(record: &Record) -> Option<String> {
     let mut costs = Vec::new();
-    for quantity in Quantity::PER_INPUT {
-        let number = quantity.read(record)?.at_least();
+    for quantity in Quantity::PER_INPUT.into_iter().chain(Quantity::FURTHER_COSTS) {
+        let Some(number) = quantity.read(record) else { continue };
+        let number = number.at_least();
         costs.push(format!("{} {}", title(quantity), in_unit(quantity.unit(), number as f64)));
     }
-    Some(format!("without faults: {}", list(costs)))
+    (!costs.is_empty()).then(|| format!("without faults: {}", list(costs)))
 }

@@ -141,7 +141,8 @@ fn measurements(history: &History) -> Vec<String> {
     let join = |a: String, b: String| format!("{a}, {b}");
     let steady = steady.into_iter().flatten().reduce(join);
     let steady = steady.map(|numbers| format!("without faults: {numbers}"));
-    [operations, times.reduce(join), part, steady].into_iter().flatten().collect()
+    let untimed = history.untimed_work_ns.map(|ns| words::untimed_work(ns, false));
+    [operations, times.reduce(join), untimed, part, steady].into_iter().flatten().collect()
 }
 
 /// Faults, leaders and events, in the order of time.

@@ -1,6 +1,7 @@
 //! Counts what the inputs of an application cost without faults.
 
 use super::expectation::Expectation;
+use super::latency;
 use aftermath_core::application::Source;
 use aftermath_core::cluster::ClusterSpec;
 use aftermath_core::points::{Action, FileChange};
@@ -43,5 +44,11 @@ pub fn of_inputs(spec: &ClusterSpec, expectation: &Expectation) -> Option<Cost> 
             cost.bytes += peer.bytes;
         }
     }
+    let samples = plain.usage.during(*during.start()..*during.end());
+    cost.saved_bytes = Some(samples.iter().map(|sample| sample.written_bytes).sum());
+    if plain.usage.is_charged() {
+        cost.cpu_ns = Some(samples.iter().map(|sample| sample.cpu_ns).sum());
+    }
+    cost.latency_p99_ns = latency::p99_ns(spec.application.as_ref()?, plain);
     Some(cost)
 }

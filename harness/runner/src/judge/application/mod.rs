@@ -21,7 +21,7 @@
 //! | When were the rows of an output due, and when did they come? | `timing` |
 //! | What did one output show? | `output` |
 //! | What is missing for the run to hold? | `evidence` |
-//! | What does an input cost? | `cost` |
+//! | What does an input cost? | `cost`, with `latency` |
 
 mod blind_spots;
 mod causes;
@@ -36,6 +36,7 @@ mod evidence;
 mod excuses;
 mod expectation;
 mod explanation;
+mod latency;
 mod links;
 mod mentions;
 mod output;
@@ -126,6 +127,7 @@ pub fn record(judged: &ApplicationRun, id: RunId) -> Record {
             section.quiet_ns = recorded.application.quiet_for_ns.unwrap_or(0);
             section.cost = cost::of_inputs(spec, expectation);
             add_outputs(&mut history, &mut section, outputs, faults.len());
+            history.untimed_work_ns = history::untimed_work_ns(&history, recorded);
             if history.violations().next().is_none() {
                 history.notes.extend(overlaps::note(&comparison));
             } else {

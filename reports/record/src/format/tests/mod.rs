@@ -2,6 +2,7 @@
 //! no other. The page is generated from the source of the types, so this checks that it follows
 //! their serialization.
 
+use crate::format::application::Cost;
 use crate::format::conditions::{
     Checkpoints, Conditions, HeldBack, Loss, Overload, Reader, Restarts,
 };
@@ -67,6 +68,7 @@ fn full() -> Vec<Record> {
         checkpoint_timeouts: Some(1),
         scale: Some(2),
         time_error_ppm: Some(1),
+        input_too_short: true,
     };
     record.refused = Some(1);
     record.inputs = Some(1);
@@ -151,6 +153,15 @@ fn full() -> Vec<Record> {
     application.outputs[0].end_to_end = true;
     application.outputs[0].left_out.push(text());
     application.outputs[0].counts = Some(record.counts);
+    application.cost = application.cost.map(|cost| Cost {
+        saved_bytes: Some(1),
+        cpu_ns: Some(1),
+        latency_p99_ns: Some(1),
+        ..cost
+    });
+    history.is_charged = true;
+    history.probe_ns = Some(1);
+    history.untimed_work_ns = Some(1);
     history.application = Some(application);
     history.anomalies[0].output = Some(text());
     history.repeated = Some(true);
