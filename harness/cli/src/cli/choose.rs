@@ -5,6 +5,7 @@ use super::output::{UsageError, wrong};
 use super::selection::{CaseFilter, label_noun, short_name};
 use aftermath_record::history::SCENARIO;
 use aftermath_record::words::distinct;
+use aftermath_runner::explore::application_steps::SteppedApplication;
 use aftermath_runner::explore::cluster_search::aimed_cluster;
 use aftermath_runner::judge::record::{RunId, quote};
 use aftermath_runner::plan::runs_of_seed;
@@ -29,6 +30,14 @@ pub fn choose<'a>(
             "{}: the faults of an aimed search depend on its earlier runs, so a seed does not \
              repeat a run; name the run's own scenario, which is runs/SCENARIO/CASE/{seed}/{SCENARIO} \
              in the output folder of `run` or `campaign`",
+            scenario.path
+        )));
+    }
+    if matches!(case, AnyCase::Service(case) if SteppedApplication::of(scenario, case).is_some()) {
+        return Err(wrong(format!(
+            "{}: the steps of an application depend on a run without faults, so a seed does not \
+             repeat one; name the step's own scenario, which is runs/SCENARIO/CASE/{seed}-STEP/{SCENARIO} \
+             in the output folder of `run`",
             scenario.path
         )));
     }

@@ -57,11 +57,21 @@ pub fn strata(faults: &[FaultConfig]) -> Option<u32> {
     })
 }
 
+/// The number of runs through which an application steps a fault, if it does.
+fn application_steps(faults: &[FaultConfig]) -> Option<u32> {
+    // Fewer than a strategy makes, because each is a run of real programs.
+    const DEFAULT: u32 = 16;
+    faults.iter().find_map(|fault| match fault.at {
+        FaultAt::Stepped { steps, .. } => Some(steps.unwrap_or(DEFAULT)),
+        _ => None,
+    })
+}
+
 /// The number of runs that a case makes for each seed, if it has strata or a stepped fault.
 pub fn runs_of_seed(case: AnyCase) -> Option<u32> {
     match case {
         AnyCase::Strategy(case) => case.steps().or_else(|| strata(&case.config.faults)),
-        AnyCase::Service(_) => strata(case.faults()),
+        AnyCase::Service(_) => application_steps(case.faults()).or_else(|| strata(case.faults())),
     }
 }
 

@@ -3,6 +3,7 @@
 //!
 //! A campaign keeps hashes and outputs, but no traces. `replay` runs one run again with its trace.
 
+use super::application_steps::SteppedApplication;
 use crate::admission::take_turn;
 use crate::explore::choice::{Shared, family, timeline, with_sharing, with_subject};
 use crate::explore::cluster_search::ClusterSearch;
@@ -10,6 +11,7 @@ use crate::explore::real_runs::RealRuns;
 use crate::judge::judgement::{CaseVerdict, Expected};
 use crate::judge::record::RunId;
 use crate::plan::runs_of_seed;
+use crate::subject::generated::of_seed;
 use crate::subject::references::ReferenceCache;
 use crate::subject::{Cleared, JudgedRun};
 use crate::threads::at_once;
@@ -448,7 +450,13 @@ impl Unit<'_> {
         references: (&ReferenceCache, Option<&Shared>),
         real: Option<&RealRuns>,
     ) -> Option<Vec<JudgedRun>> {
-        let &Block { scenario, case, worlds, .. } = self.of;
+        let &Block { scenario, case, worlds, strata, .. } = self.of;
+        if let (AnyCase::Service(case), Some(steps)) = (case, strata) {
+            let case = &of_seed(scenario, case, self.seed, references.0);
+            if let Some(stepped) = SteppedApplication::of(scenario, case) {
+                return stepped.run(self.seed, steps, real.unwrap_or(&RealRuns::default()));
+            }
+        }
         with_sharing(scenario, case, (self.seed, worlds), references, |subject| {
             let run = |id| match (subject.as_workload(), real) {
                 (Some(workload), Some(real)) => Some(workload.judged(real.run(workload, id)?)),

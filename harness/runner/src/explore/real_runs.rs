@@ -7,6 +7,7 @@ use crate::subject::masking::mask_file;
 use crate::subject::workload::{WorkloadRun, WorkloadSubject};
 use aftermath_core::check::write_json_lines;
 use aftermath_core::cluster::ClusterSpec;
+use aftermath_core::computing::CHARGES_FILE;
 use aftermath_core::hash::TraceHash;
 use aftermath_core::seed::Seed;
 use aftermath_record::files::{jsonl, write_whole};
@@ -22,6 +23,8 @@ use std::{fs, io, slice};
 
 /// The most characters of a user's text in the name of a folder.
 const NAME_MAX: usize = 60;
+
+const RECORD_FILE: &str = "record.json";
 
 /// The real runs of one command. The default writes no files.
 #[derive(Default)]
@@ -87,6 +90,21 @@ impl RealRuns {
         self.write_in(subject, id, |folder| write_whole(&folder.join(name), text));
     }
 
+    /// Replaces the record of a run that has been written.
+    pub(super) fn rewrite_record(&self, subject: &WorkloadSubject, record: &Record) {
+        let id = RunId { seed: record.run.seed, stratum: record.run.stratum };
+        self.add_file(subject, id, RECORD_FILE, &jsonl(slice::from_ref(record)));
+    }
+
+    /// Adds the file with the charges of a run to the command that replays it, if it has one.
+    pub fn name_charges(&self, record: &mut Record) {
+        let folder = record.history.as_ref().and_then(|history| history.folder.as_ref());
+        if let (Some(out), Some(folder), true) = (&self.out, folder, record.is_charged()) {
+            let file = out.join(folder).join(CHARGES_FILE);
+            record.replay += &format!(" --charges {}", path_word(&file.to_string_lossy()));
+        }
+    }
+
     /// A file in the folder of a run, if it can be read.
     pub(super) fn read(&self, subject: &WorkloadSubject, id: RunId, name: &str) -> Option<String> {
         fs::read_to_string(self.folder(subject, id)?.join(name)).ok()
@@ -112,7 +130,7 @@ impl RealRuns {
         self.run_from(Origin::Seed, subject, id)
     }
 
-    /// The same for a run of an aimed search. Its record names its own scenario for a replay.
+    /// The same for a run of an aimed search, or a step of a fault. Its record names its own scenario for a replay.
     pub(super) fn run_of_search(
         &self,
         subject: &WorkloadSubject,
@@ -140,6 +158,7 @@ impl RealRuns {
             let file = path_word(&folder.join(SCENARIO).to_string_lossy());
             run.record.replay = format!("{} replay {file}", subject.scenario.registry.program());
         }
+        self.name_charges(&mut run.record);
         self.write_in(subject, id, |folder| write(folder, subject, &run, origin));
         let mut state = self.state();
         // A deterministic run is inconclusive instead: its record must not depend on which run of
@@ -222,7 +241,7 @@ fn write(
     run: &WorkloadRun,
     origin: Origin,
 ) -> io::Result<()> {
-    let record = folder.join("record.json");
+    let record = folder.join(RECORD_FILE);
     for removed in [fs::remove_file(&record), fs::remove_dir_all(folder)] {
         match removed {
             Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),

@@ -7,6 +7,7 @@ use crate::settings::Settings;
 use aftermath_core::cluster::{ClusterSpec, FOLLOWER, LEADER};
 use aftermath_core::faults::{ALL, Effect};
 use aftermath_core::hosts::{Capabilities, FaultLimit, Feature};
+use aftermath_systems::options::format_duration;
 use aftermath_systems::protocol::Nanos;
 use aftermath_tables::diagnostic::Problem;
 use serde_json::Value;
@@ -92,9 +93,24 @@ fn fault(
         settings.key_error(&format!("{path}.{key}"), wrong.help(help));
         return None;
     }
-    if matches!(said.at, FaultAt::Stepped { .. }) {
-        let wrong = Problem::new("only the faults of a dataflow can be stepped through its cycle");
+    let has_steps = cluster.is_some_and(|spec| spec.application.is_some() && spec.deterministic);
+    if matches!(said.at, FaultAt::Stepped { .. }) && !has_steps {
+        let wrong = Problem::new(
+            "only the faults of a dataflow, or of an application in virtual time, can be stepped",
+        );
         let help = "spread the fault with at = { strata = 20, start = \"1s\", span = \"1s\" }";
+        settings.key_error(&format!("{path}.at.stepped_from"), wrong.help(help));
+        return None;
+    }
+    if let FaultAt::Stepped { stepped_from, .. } = said.at
+        && let Some(application) = cluster.and_then(|spec| spec.application.as_ref())
+        && stepped_from.ns().saturating_add(said.for_ns.unwrap_or(0)) >= application.last_input_ns()
+    {
+        let last = format_duration(application.last_input_ns());
+        let wrong =
+            Problem::new(format!("the inputs end at {last}, before the first step has healed"));
+        let help =
+            "raise `count` of the input, so that it lasts for two checkpoints and a recovery";
         settings.key_error(&format!("{path}.at.stepped_from"), wrong.help(help));
         return None;
     }

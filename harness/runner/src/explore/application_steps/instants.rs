@@ -1,0 +1,215 @@
+//! Chooses the instants at which a stepped fault hits an application.
+//!
+//! A recovery takes longest just before a checkpoint takes effect. The program does not say which of its
+//! calls make a checkpoint, but they are those that it makes seldom, and close together:
+//!
+//! ```text
+//! rows        | | | | | | | | | | | | | | | | | | | | | | | | | | |
+//! checkpoint     ||||                    ||||                    ||||
+//!                                       ↑ ↑↑↑ before each of its calls, and after the last
+//! ```
+//!
+//! Further instants are spread evenly over whole cycles, and give the mean. Two more lie at the ends of
+//! the window, and show whether recovery gets slower with uptime.
+
+use aftermath_core::points::{Action, Message, Point};
+use aftermath_record::format::step::WHOLE_WEIGHT;
+use aftermath_systems::protocol::Nanos;
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+use std::ops::Range;
+
+/// A call is seldom if this many inputs have come since the last of its kind.
+const INPUTS_BETWEEN: u64 = 3;
+
+/// Seldom calls are one burst if less than one part in so many of their period lies between them.
+const BURST_PARTS: u64 = 4;
+
+/// Where one run has its fault.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub enum Instant<'a> {
+    At { at_ns: Nanos, weight_ppm: u32 },
+    After(&'a Point),
+}
+
+pub struct Chosen<'a> {
+    /// In the order of their times.
+    pub instants: Vec<Instant<'a>>,
+    /// Whether the program has a cycle, and each of its bursts has an instant before it.
+    pub is_whole: bool,
+}
+
+/// Seldom calls that come together, by their indices.
+struct Burst {
+    calls: Vec<usize>,
+    /// The longest time since the last call of the same kind.
+    period_ns: Nanos,
+    /// Whether all are messages of an unknown protocol. Those are told apart by their size, so many
+    /// only seem to be seldom.
+    is_opaque: bool,
+}
+
+impl Instant<'_> {
+    pub fn at_ns(&self) -> Nanos {
+        match self {
+            Instant::At { at_ns, .. } => *at_ns,
+            Instant::After(point) => point.at_ns,
+        }
+    }
+}
+
+/// Chooses `count` instants. `points` are those of the application's own programs in a run without
+/// faults, whose inputs came `input_gap_ns` apart.
+pub fn choose<'a>(
+    points: &[&'a Point],
+    window: Range<Nanos>,
+    input_gap_ns: Nanos,
+    count: usize,
+) -> Chosen<'a> {
+    let bursts = bursts(points, &window, INPUTS_BETWEEN * input_gap_ns);
+    let room = count - 2 - count / 3;
+    // Each burst gets its most telling call before any gets a second one.
+    let mut ranked = Vec::new();
+    for (place, burst) in bursts.iter().enumerate() {
+        let calls = calls_to_follow(burst).into_iter().enumerate();
+        ranked.extend(calls.map(|(rank, index)| ((burst.is_opaque, rank, place), index)));
+    }
+    ranked.sort_unstable();
+    let mut instants = Vec::new();
+    for (_, index) in ranked {
+        let instant = Instant::After(points[index]);
+        if instants.len() < room
+            && window.contains(&instant.at_ns())
+            && !instants.contains(&instant)
+        {
+            instants.push(instant);
+        }
+    }
+    let known = bursts.iter().filter(|burst| !burst.is_opaque).count();
+    let period_ns = bursts.first().map(|burst| burst.period_ns);
+    instants.extend(spread(&window, period_ns, (count - 2 - instants.len()) as u64));
+    instants.extend([window.start, window.end].map(|at_ns| Instant::At { at_ns, weight_ppm: 0 }));
+    instants.sort_by_key(Instant::at_ns);
+    Chosen { instants, is_whole: (1..=room).contains(&known) }
+}
+
+/// One burst for each kind of seldom call, the most telling first.
+fn bursts(points: &[&Point], window: &Range<Nanos>, least_gap_ns: Nanos) -> Vec<Burst> {
+    let mut last_ns: BTreeMap<(&str, String), Nanos> = BTreeMap::new();
+    // For each kind, the call with the longest time before it, and that time.
+    let mut seldom: BTreeMap<(&str, String), (usize, Nanos)> = BTreeMap::new();
+    for (index, point) in points.iter().enumerate().filter(|(_, it)| it.action.has_effect()) {
+        let kind = (point.node.as_str(), point.name());
+        let gap_ns = point.at_ns - last_ns.insert(kind.clone(), point.at_ns).unwrap_or(0);
+        // State grows, so of about equal gaps the last one counts.
+        let is_longest = seldom.get(&kind).is_none_or(|(_, most_ns)| gap_ns >= most_ns / 10 * 9);
+        if window.contains(&point.at_ns) && gap_ns >= least_gap_ns && is_longest {
+            seldom.insert(kind, (index, gap_ns));
+        }
+    }
+    let mut calls = Vec::from_iter(seldom.into_values());
+    calls.sort_unstable();
+    let mut bursts = Vec::new();
+    for is_opaque in [false, true] {
+        let of_kind = calls.iter().filter(|(index, _)| is_sized(points[*index]) == is_opaque);
+        let own = Vec::from_iter(of_kind.copied());
+        let are_close = |(one, one_gap_ns): &(usize, Nanos),
+                         (next, next_gap_ns): &(usize, Nanos)| {
+            points[*next].at_ns - points[*one].at_ns < one_gap_ns.min(next_gap_ns) / BURST_PARTS
+        };
+        for together in own.chunk_by(are_close) {
+            let period_ns = together.iter().map(|(_, gap_ns)| *gap_ns).max().unwrap_or(0);
+            let calls = together.iter().map(|(index, _)| *index).collect();
+            bursts.push(Burst { calls, period_ns, is_opaque });
+        }
+    }
+    bursts.sort_by_key(|burst| (burst.is_opaque, Reverse(burst.period_ns)));
+    bursts
+}
+
+fn is_sized(point: &Point) -> bool {
+    matches!(point.action, Action::Send(Message::Sized(_)))
+}
+
+/// The points after which a fault meets a burst: before it, before its last call, after that call, and
+/// before the others.
+fn calls_to_follow(burst: &Burst) -> Vec<usize> {
+    let (first, last) = (burst.calls[0], burst.calls[burst.calls.len() - 1]);
+    let others = burst.calls.iter().rev().map(|index| index.checked_sub(1));
+    let all = [first.checked_sub(1), last.checked_sub(1), Some(last)].into_iter().chain(others);
+    all.flatten().collect()
+}
+
+/// Spreads instants evenly over the end of a window. They cover whole periods, and no two have the
+/// same phase.
+fn spread(window: &Range<Nanos>, period_ns: Option<Nanos>, count: u64) -> Vec<Instant<'static>> {
+    let mut length_ns = window.end - window.start;
+    if let Some(period_ns) = period_ns.filter(|ns| (1..=length_ns).contains(ns)) {
+        let shares_factor = |cycles: u64| {
+            (2..=count).any(|factor| cycles.is_multiple_of(factor) && count.is_multiple_of(factor))
+        };
+        let cycles = (1..=length_ns / period_ns).rfind(|cycles| !shares_factor(*cycles));
+        length_ns = cycles.unwrap_or(1) * period_ns;
+    }
+    let weight_ppm = WHOLE_WEIGHT / count as u32;
+    let at_ns = |nth| window.end - length_ns + length_ns * (2 * nth + 1) / (2 * count);
+    (0..count).map(|nth| Instant::At { at_ns: at_ns(nth), weight_ppm }).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use aftermath_core::points::FileChange;
+    use aftermath_systems::protocol::{MILLISECOND, SECOND};
+
+    const GAP_NS: Nanos = 100 * MILLISECOND;
+
+    /// A job that writes a row every 100 ms for 10 s, and makes these calls once in a period.
+    fn job(period_ns: Nanos, checkpoint: &[Action]) -> Vec<Point> {
+        let mut calls = Vec::new();
+        for at_ns in (1..=100).map(|input| input * GAP_NS) {
+            calls.push((at_ns, Action::File(FileChange::Write, "rows".into())));
+            if at_ns.is_multiple_of(period_ns) {
+                calls.extend((at_ns + 1..).zip(checkpoint.iter().cloned()));
+            }
+        }
+        let point =
+            |(at_ns, action)| Point { at_ns, node: "job1".into(), action, peer: None, nth: 1 };
+        calls.into_iter().map(point).collect()
+    }
+
+    /// The times of the points that get a fault, and whether the choice is whole.
+    fn followed(points: &[Point]) -> (Vec<Nanos>, bool) {
+        let chosen = choose(&Vec::from_iter(points), SECOND..8 * SECOND, GAP_NS, 16);
+        assert_eq!(chosen.instants.len(), 16);
+        let at_points = chosen.instants.iter().filter(|it| matches!(it, Instant::After(_)));
+        (at_points.map(Instant::at_ns).collect(), chosen.is_whole)
+    }
+
+    #[test]
+    fn every_stage_of_the_last_checkpoint_gets_a_fault() {
+        let stages = [FileChange::Truncate, FileChange::Sync, FileChange::Rename];
+        let points = job(3 * SECOND, &stages.map(|change| Action::File(change, "state".into())));
+        assert_eq!(followed(&points), (Vec::from_iter(6 * SECOND..=6 * SECOND + 3), true));
+    }
+
+    #[test]
+    fn a_checkpoint_of_one_call_gets_a_fault_on_each_side() {
+        let points = job(2 * SECOND, &[Action::Send(Message::Named("OffsetCommit".into()))]);
+        assert_eq!(followed(&points), (vec![6 * SECOND, 6 * SECOND + 1], true));
+    }
+
+    #[test]
+    fn a_job_without_a_checkpoint_in_the_window_has_no_cycle() {
+        let points = job(9 * SECOND, &[Action::File(FileChange::Sync, "state".into())]);
+        assert_eq!(followed(&points), (Vec::new(), false));
+    }
+
+    #[test]
+    fn spread_instants_have_different_phases() {
+        let instants = spread(&(0..6 * SECOND), Some(SECOND), 6);
+        let mut phases = Vec::from_iter(instants.iter().map(|it| it.at_ns() % SECOND / GAP_NS));
+        phases.sort_unstable();
+        assert_eq!(phases, [0, 2, 4, 5, 7, 9]);
+    }
+}
