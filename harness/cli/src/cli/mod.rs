@@ -4,6 +4,7 @@ mod archive;
 mod args;
 mod axes;
 mod campaign;
+mod charges;
 mod check;
 mod choose;
 mod compare;

@@ -4,6 +4,7 @@ mod archived;
 
 use super::archive;
 use super::args::{Format, ReplayArgs};
+use super::charges;
 use super::choose::choose;
 use super::debug_log::with_debug_log;
 use super::engines;
@@ -58,6 +59,9 @@ pub fn replay(args: &ReplayArgs, registry: &Registry, version: &str) -> Result<E
         engines::load(path, args.run.case.as_slice(), args.engine.as_slice(), registry)?;
     set_mode(&mut scenarios, args.run.deterministic)?;
     scenarios[0].demanded = args.demand.guarantee;
+    if let Some(file) = &args.charges {
+        charges::apply(file, &mut scenarios[0])?;
+    }
     let scenario = &scenarios[0];
     let (case, id) = choose(scenario, &args.run)?;
     if let Some(missing) = engines::missing([case].into_iter(), registry) {
@@ -198,6 +202,10 @@ fn service(args: &ReplayArgs, subject: &ServiceSubject, id: RunId) -> Result<Exi
 fn workload(args: &ReplayArgs, subject: &WorkloadSubject, id: RunId) -> Result<Exit, UsageError> {
     let made = make_run(args, subject, id)?;
     let exit = exit(&made.run.record);
+    let has_repeated = made.run.result.as_ref().is_ok_and(|run| run.usage.is_repeated);
+    if args.charges.is_some() && !has_repeated {
+        complain(charges::NOT_REPEATED);
+    }
     Ok(print_run(args, subject, made).exit(exit))
 }
 

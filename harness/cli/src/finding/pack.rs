@@ -10,6 +10,7 @@ use super::setup::{Setup, with_archiving};
 use super::tarball;
 use super::timeline::timeline;
 use aftermath_core::check::write_json_lines;
+use aftermath_core::computing::{CHARGES_FILE, EarlierCharges, Usage};
 use aftermath_core::finding::{
     Access, Archiving, FILE_USES_FILE, FileUse, SURROUNDINGS_FILE, Surroundings,
 };
@@ -98,7 +99,7 @@ pub fn pack(packing: &Packing) -> Result<Packed, PackError> {
     let footprint = work.make("footprint")?;
     let listing = Archiving { footprint: Some(footprint.clone()), ..Archiving::default() };
     let original = run(packing.scenario, packing.case, packing.id, listing);
-    let original = original.map_err(PackError::CannotRun)?.record;
+    let MadeRun { record: original, recorded, .. } = original.map_err(PackError::CannotRun)?;
     let violation = Signature::of(&original);
     let violation = violation.ok_or(PackError::NotBroken(words::status(original.status)))?;
 
@@ -135,7 +136,7 @@ pub fn pack(packing: &Packing) -> Result<Packed, PackError> {
 
     let disks = top.join(DISKS_FOLDER);
     fs::create_dir(&disks)?;
-    let repeated = run_trial(packing, &manifest, &trial, disks, &violation);
+    let repeated = run_trial(packing, &manifest, (&trial, disks), &recorded.usage, &violation);
     let mut repeated = repeated.map_err(PackError::NotRepeated)?;
     let shown = Signature::of(&repeated.record).expect("the trial is broken");
     let name = quote(&packing.archive.file_name().unwrap_or_default().to_string_lossy());
@@ -153,6 +154,9 @@ pub fn pack(packing: &Packing) -> Result<Packed, PackError> {
             secrets.replace_in_file(&mut bytes);
         }
         fs::write(top.join(name), bytes)?;
+    }
+    for (name, json) in repeated.recorded.logs.iter().filter(|(name, _)| name == CHARGES_FILE) {
+        fs::write(top.join(name), json)?;
     }
     let json = serde_json::to_string_pretty(&manifest).map_err(io::Error::from)?;
     fs::write(top.join(MANIFEST_FILE), json + "\n")?;
@@ -192,12 +196,13 @@ fn run(
 fn run_trial(
     packing: &Packing,
     manifest: &Manifest,
-    folder: &Path,
-    disks: PathBuf,
+    (folder, disks): (&Path, PathBuf),
+    original: &Usage,
     violation: &Signature,
 ) -> Result<MadeRun, String> {
     let scenario = load_file(&folder.join(SCENARIO_FILE), &packing.scenario.registry);
-    let scenario = scenario.map_err(|errors| errors.to_string())?;
+    let mut scenario = scenario.map_err(|errors| errors.to_string())?;
+    scenario.services[0].config.charges = EarlierCharges::of_run(original).into();
     let origin = Setup::new(manifest, folder, &[])?.origin();
     let archiving = Archiving { footprint: None, disks: Some(disks), origin: Some(origin) };
     let id = RunId { seed: packing.id.seed, stratum: None };

@@ -28,6 +28,9 @@ pub struct ReplayArgs {
     /// Also print the logs of a deterministic cluster, merged in the order of virtual time
     #[arg(long)]
     pub log: bool,
+    /// Repeat a run that charges computing with its CPU times, from the charges.json in its folder
+    #[arg(long, value_name = "FILE")]
+    pub charges: Option<PathBuf>,
     #[command(flatten)]
     pub stop: StopAt,
     /// Write a message sequence diagram to this file: SVG, or PNG if the name ends in .png

@@ -2,6 +2,7 @@
 
 use super::{MadeRun, make_run, print_run};
 use crate::cli::args::{Format, ReplayArgs};
+use crate::cli::charges;
 use crate::cli::exit::Exit;
 use crate::cli::folder::Folder;
 use crate::cli::output::{UsageError, complain, harmless, wrong};
@@ -11,6 +12,7 @@ use crate::finding::{
     Differences, Machine, Manifest, SCENARIO_FILE, Setup, unpack, with_archiving,
 };
 use aftermath_core::Registry;
+use aftermath_core::computing::CHARGES_FILE;
 use aftermath_core::finding::Archiving;
 use aftermath_record::record::{Record, Status};
 use aftermath_record::words::{self, plural};
@@ -70,7 +72,10 @@ pub fn replay(args: &ReplayArgs, registry: &Registry, version: &str) -> Result<E
     complain(&harmless(&compare(&manifest.machine, &Machine::this(version), &differences)));
     ask_for_trust(args, &folder)?;
 
-    let scenario = &load(&[folder.join(SCENARIO_FILE)], &[], registry)?[0];
+    let scenario = &mut load(&[folder.join(SCENARIO_FILE)], &[], registry)?[0];
+    if folder.join(CHARGES_FILE).exists() {
+        charges::apply(&folder.join(CHARGES_FILE), scenario)?;
+    }
     let archiving = Archiving { origin: Some(setup.origin()), ..Archiving::default() };
     let case = &with_archiving(only_case(scenario).map_err(in_archive)?, registry, archiving);
     let subject = WorkloadSubject::of(scenario, case).expect("a cluster has a workload");
@@ -99,6 +104,7 @@ fn reject_choices(args: &ReplayArgs) -> Result<(), UsageError> {
         ("--case", args.run.case.is_some()),
         ("--strategy", args.run.strategy.is_some()),
         ("--stratum", args.run.stratum.is_some()),
+        ("--charges", args.charges.is_some()),
         ("--engine", args.engine.is_some()),
         ("--world", args.world.is_some()),
         ("--guarantee", args.demand.guarantee.is_some()),

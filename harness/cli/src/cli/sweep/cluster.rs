@@ -108,6 +108,9 @@ impl<'a> ClusterSweeper<'a> {
         let mut seconds = Vec::new();
         for (job, mut tried) in jobs.iter().zip(results.into_iter().flatten()) {
             tried.record.replay = self.replay(index, job, tried.record.status)?;
+            if tried.record.status != Status::Held {
+                self.folders.name_charges(&mut tried.record);
+            }
             self.records.push(tried.record);
             self.misses_recovery |= tried.misses_recovery;
             seconds.push(tried.seconds);

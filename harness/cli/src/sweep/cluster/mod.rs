@@ -29,6 +29,7 @@ mod trial;
 mod twins;
 
 use aftermath_core::cluster::ClusterSpec;
+use aftermath_core::computing::EarlierCharges;
 use aftermath_core::faults::{self, FaultSettings, Rival};
 use aftermath_core::points::Action;
 use aftermath_core::seed::Seed;
@@ -60,6 +61,7 @@ use recovery::Recovery;
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 use std::path::Path;
+use std::sync::{Arc, OnceLock};
 use survey::Observed;
 use trial::{Form, Timing};
 pub use trial::{Kind, Scope, Trial};
@@ -103,6 +105,8 @@ pub struct ClusterSweep<'a> {
     settings: Settings,
     /// Whether the case has faults that the runs leave out.
     drops_faults: bool,
+    /// Those of the first run, which the others take until their faults come.
+    charges: OnceLock<Arc<EarlierCharges>>,
 }
 
 /// A run with one or two faults at steps.
@@ -142,7 +146,8 @@ impl<'a> ClusterSweep<'a> {
         let expect = Expect::default();
         let written = ServiceCase { config, expect, draws: None, generated: None, ..case.clone() };
         let case = with_faults(scenario, &written, faults);
-        let sweep = ClusterSweep { scenario, case, spec, seed, settings, drops_faults };
+        let charges = OnceLock::new();
+        let sweep = ClusterSweep { scenario, case, spec, seed, settings, drops_faults, charges };
         let checked = sweep.subject(&sweep.case).preflight(sweep.id(0));
         checked.map_err(|why| why.to_string())?;
         Ok(sweep)
@@ -156,6 +161,7 @@ impl<'a> ClusterSweep<'a> {
     /// trial could not tell what its own fault has done.
     pub fn survey(&self, folders: &RealRuns) -> (Record, Plan) {
         let (mut record, run) = self.run(&self.case, 0, folders);
+        self.charges.get_or_init(|| Arc::new(EarlierCharges::of_run(&run.usage)));
         let scope = &self.settings.scope;
         let mut plan = self.observe(&run, |observed| Plan::new(observed, scope));
         let is_held = record.status == Status::Held;
@@ -305,6 +311,7 @@ impl<'a> ClusterSweep<'a> {
 
     fn case_timed(&self, Timing { delay_ns, length_ns }: Timing) -> ServiceCase {
         let mut case = self.case.clone();
+        case.config.charges = self.charges.get().cloned().unwrap_or_default();
         if delay_ns > 0 {
             case.config.delay_inputs(&self.scenario.registry, delay_ns);
         }
