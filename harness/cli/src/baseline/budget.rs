@@ -402,7 +402,8 @@ mod tests {
         let seeds = 0..values[quantity].len() as u64;
         let definitions = Definitions::default();
         let settings = Settings::new();
-        let row = Row { seeds, strata: None, values, definitions, settings };
+        let row =
+            Row { seeds, strata: None, values, definitions, settings, noise: Default::default() };
         let budget = Budget::parse("*", budget).expect("a budget");
         budget.exceeded(&name(), &row).map_or(Ok(()), Err)
     }

@@ -2,8 +2,9 @@
 
 use super::effect::Effect;
 use super::nature::place;
+use super::noise::{Machines, has_grown};
 use super::tolerance::Tolerance;
-use super::value::{HASHES, Value, is_held, quantity, shown, title, unit};
+use super::value::{HASHES, PROBE, Value, is_held, quantity, shown, title, unit};
 use super::verdict::{agree_on_no_findings, read_guarantee};
 use super::{Definitions, Row, Rows, Run};
 use aftermath_record::quantity::{Number, Quantity, Unit};
@@ -169,19 +170,35 @@ fn of_row(name: &CaseName, before: &Row, now: &Row, tolerances: &[Tolerance]) ->
     let mut quantities: Vec<&String> = before.values.keys().chain(now.values.keys()).collect();
     quantities.sort_unstable();
     quantities.dedup();
-    quantities.retain(|name| is_held(name) && !is_new(name, before));
-    quantities.sort_by_key(|name| place(name));
+    quantities.retain(|name| is_held(name) && !is_new(name, before) && *name != PROBE);
+    // The untimed work comes last, because it counts only after another change.
+    let is_untimed = |name: &str| name == Quantity::UntimedWork.name();
+    quantities.sort_by_key(|name| (is_untimed(name), place(name)));
     for quantity in quantities {
+        if is_untimed(quantity) && changes.is_empty() && traces.is_empty() {
+            continue;
+        }
         let value = |row: &Row, at: usize| {
             row.values.get(quantity).map_or(Value::Nothing, |values| values[at].clone())
         };
         let differ = both.iter().filter_map(|(run, old, new)| {
             let is_never = never_ends(quantity, before, *old) && never_ends(quantity, now, *new);
+            let machines = Machines::of((before, *old), (now, *new));
             let old = value(before, *old);
             let new = value(now, *new);
-            let effect =
-                differs(&old, &new).then(|| Effect::of(quantity, &old, &new, tolerances))?;
-            let effect = if is_never { effect.min(Effect::Derived) } else { effect };
+            if is_untimed(quantity) {
+                let has_grown = has_grown(&old, &new);
+                return has_grown.then_some(Differ { run: *run, old, new, effect: Effect::Worse });
+            }
+            if !differs(&old, &new) || now.noise.hides(quantity, [&old, &new], machines) {
+                return None;
+            }
+            let effect = Effect::of(quantity, &old, &new, tolerances);
+            let effect = if is_never || now.noise.is_one_poll(quantity, &old, &new) {
+                effect.min(Effect::Derived)
+            } else {
+                effect
+            };
             Some(Differ { run: *run, old, new, effect })
         });
         let differ: Vec<Differ> = differ.collect();
@@ -195,6 +212,10 @@ fn of_row(name: &CaseName, before: &Row, now: &Row, tolerances: &[Tolerance]) ->
                 ..Change::of_case(name, told(quantity, &differ, both.len()), effect)
             });
         }
+    }
+    let mut machines = both.iter().map(|(_, old, new)| Machines::of((before, *old), (now, *new)));
+    if let Some(text) = machines.find_map(Machines::warning) {
+        changes.push(Change::of_case(name, text, Effect::Note));
     }
     if changes.is_empty() && !traces.is_empty() {
         traces.sort_unstable();
@@ -350,6 +371,7 @@ mod tests {
         Row {
             seeds,
             strata: None,
+            noise: Default::default(),
             values: values.collect(),
             definitions,
             settings: Default::default(),

@@ -42,7 +42,7 @@ pub enum Effect {
     /// No stored number differs: a different hash, or a new or redefined quantity.
     Note,
     Tolerated,
-    /// A change of a quantity that follows from others.
+    /// A change of a quantity that follows from others, or of a time by one poll.
     Derived,
     Better,
     /// There is no better direction, or a value is missing or only a bound.

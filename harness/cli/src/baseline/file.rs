@@ -244,7 +244,14 @@ fn row(measured: &toml::Table) -> Result<Row, String> {
         }
     };
     let settings = measured.get(SETTING).map_or(Ok(Settings::new()), settings)?;
-    let mut row = Row { seeds, strata, values: BTreeMap::new(), definitions, settings };
+    let mut row = Row {
+        seeds,
+        strata,
+        values: BTreeMap::new(),
+        definitions,
+        settings,
+        noise: Default::default(),
+    };
     let is_value = |key: &str| !["format", "seeds", "strata", SETTING].contains(&key);
     let mut flat = Vec::new();
     for (key, value) in measured.iter().filter(|(key, _)| is_value(key)) {
@@ -331,7 +338,14 @@ mod tests {
         ]);
         let settings = Settings::from([("pipeline.protect".into(), "[\"count\"]".into())]);
         let definitions = Definitions::default();
-        let row = Row { seeds: 3..5, strata: None, values, definitions, settings };
+        let row = Row {
+            seeds: 3..5,
+            strata: None,
+            values,
+            definitions,
+            settings,
+            noise: Default::default(),
+        };
         let odd = "it's \"one\", of $two\n\u{7f} é";
         let rows = [name(["s", "base", "amnesia"]), name([odd, odd, "a + b"])];
         Baseline {

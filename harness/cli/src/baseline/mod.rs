@@ -2,7 +2,7 @@
 //! budgets, which are limits that people set.
 //!
 //! A run is a function of scenario and seed, so a different value is a change of the program or of
-//! the scenario, and never chance. The file holds the values of every run, not means, so each
+//! the scenario, and never chance, except for the measured values in `noise`. The file holds the values of every run, not means, so each
 //! change is reported for its seed. Hashes are in the file for information and decide nothing.
 
 mod budget;
@@ -13,6 +13,7 @@ mod effect;
 mod file;
 mod lines;
 mod nature;
+mod noise;
 mod outputs;
 mod settings;
 mod steps;
@@ -26,6 +27,7 @@ pub use changes::{Change, Compared, compare};
 pub use digest::Digest;
 pub use effect::{Effect, FailOn};
 pub use file::{Baseline, MARKER, RUNS_MAX};
+pub use noise::Noise;
 pub use tolerance::Tolerance;
 pub use value::{Value, of_causes};
 
@@ -55,6 +57,8 @@ pub struct Row {
     pub definitions: Definitions,
     /// Empty in a row that an earlier release wrote. They explain changes, and decide nothing.
     pub settings: Settings,
+    /// How exact the values are, in a row that was just measured.
+    pub noise: Noise,
 }
 
 /// The values of settings by their paths, such as `timing.interval`.
@@ -86,7 +90,15 @@ impl Row {
         let definitions = Definitions::Current { earlier: by_name(records, earlier::values) };
         let values = by_name(records, value::values);
         let settings = settings::of(records);
-        Row { seeds: block.seeds.clone(), strata: block.strata, values, definitions, settings }
+        let noise = Noise::of(records);
+        Row {
+            seeds: block.seeds.clone(),
+            strata: block.strata,
+            values,
+            definitions,
+            settings,
+            noise,
+        }
     }
 
     /// The row as a release with the earlier definitions would have measured it.
@@ -99,6 +111,12 @@ impl Row {
             row.values.extend(earlier.clone());
         }
         row
+    }
+
+    /// The most CPU time that the times of one of its runs leave out, if that is much.
+    pub fn untimed_work_ns(&self) -> Option<u64> {
+        let values = self.values.get(Quantity::UntimedWork.name())?;
+        values.iter().filter_map(|value| value.number()?.exact()).max()
     }
 
     /// Whether its runs are judged by their histories.

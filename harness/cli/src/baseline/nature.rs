@@ -66,6 +66,7 @@ impl Nature {
             | Q::CallsPerInput
             | Q::SyncsPerInput
             | Q::BytesPerInput
+            | Q::SavedBytesPerInput
             | Q::Queue
             | Q::Machines
             | Q::OverheadBytesPerS
@@ -80,7 +81,7 @@ impl Nature {
 }
 
 /// The values that people read, in that order: what arrived comes before what it costs.
-const LEADING: [&str; 23] = [
+const LEADING: [&str; 27] = [
     "status",
     "observed",
     "claimed",
@@ -96,11 +97,15 @@ const LEADING: [&str; 23] = [
     "split_brain",
     "output.stopped",
     "output.normal_again",
+    "recovery.untimed_work",
     "overhead.bytes_per_hop_ppm",
     "overhead.bytes_per_write",
     "overhead.calls_per_input",
     "overhead.syncs_per_input",
     "overhead.bytes_per_input",
+    "overhead.saved_bytes_per_input",
+    "overhead.cpu_per_input",
+    "overhead.row_latency",
     "overhead.saved_bytes",
     "overhead.lag_p99",
     "latency.p99",

@@ -32,6 +32,9 @@ pub const HASHES: [&str; 2] = ["hash.run", "hash.twin"];
 /// The name of the weight of a step. Only the runs of a stepped fault have it.
 pub const WEIGHT: &str = "step.weight_ppm";
 
+/// The name of the time that a fixed piece of work took, ns. Only runs that charge computing have it.
+pub const PROBE: &str = "machine.probe_ns";
+
 /// The start of the name of a weighted mean over the steps of a seed.
 pub const MEAN: &str = "mean.";
 
@@ -121,6 +124,9 @@ pub fn values(record: &Record) -> Vec<(String, Value)> {
     let mut put = |name: String, number: Number| list.push((name, Value::Number(number)));
     if let Some(step) = record.step {
         put(WEIGHT.to_string(), Number::Exactly(step.weight_ppm.into()));
+    }
+    if let Some(ns) = record.probe_ns() {
+        put(PROBE.to_string(), Number::Exactly(ns));
     }
     for (cause, traffic) in &record.overhead.traffic {
         put(format!("overhead.messages.{cause}"), Number::Exactly(traffic.messages));

@@ -1,13 +1,14 @@
 //! What `aftermath check` found: its text for the terminal, its part of the report, and its exit
 //! code.
 
-use crate::baseline::{Baseline, Change, Compared, Digest, Effect, FailOn, Rows, compare};
+use crate::baseline::{Baseline, Budget, Change, Compared, Digest, Effect, FailOn, Rows, compare};
 use crate::cli::args::CheckArgs;
 use crate::cli::exit::Exit;
 use crate::cli::output::harmless;
+use aftermath_record::frontier::is_of_replay;
 use aftermath_record::record::{CaseName, CaseResult, Record, Status};
 use aftermath_record::summary::{BaselineChanges, BaselineCheck, Section};
-use aftermath_record::words::{failed_check, plural, run_name, status};
+use aftermath_record::words::{failed_check, plural, run_name, status, untimed_work};
 use aftermath_runner::explore::campaign::Outcome;
 
 pub struct Findings {
@@ -81,9 +82,14 @@ impl Findings {
         let mut count = 0;
         for (name, row) in now {
             let about = baseline.budgets.iter().filter(|budget| budget.is_about(name));
-            let exceeded: Vec<_> = about.filter_map(|budget| budget.exceeded(name, row)).collect();
+            let exceeded: Vec<_> =
+                about.clone().filter_map(|budget| budget.exceeded(name, row)).collect();
             count += usize::from(!exceeded.is_empty());
             exceeded.into_iter().for_each(|line| self.add_wrong(line));
+            let mut limited = about.filter_map(Budget::quantity);
+            if let (Some(ns), true) = (row.untimed_work_ns(), limited.any(is_of_replay)) {
+                self.print(&format!("{name}: {}", untimed_work(ns, true)), 0);
+            }
         }
         counted(count, "over budget")
     }
