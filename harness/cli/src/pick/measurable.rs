@@ -40,13 +40,17 @@ pub fn why_unmeasurable(quantity: Quantity, case: AnyCase) -> Option<&'static st
 }
 
 fn of_application(quantity: Quantity, case: AnyCase) -> Option<&'static str> {
+    let is_cost = [Quantity::PER_INPUT, Quantity::FURTHER_COSTS].as_flattened().contains(&quantity);
+    let is_charged = case.cluster().is_some_and(|spec| spec.computing.is_some());
     if !quantity.fits_applications() {
         Some(
-            "an application does not measure it; use `network`, `overhead.calls_per_input`, \
+            "an application does not measure it; use `network`, `storage`, `latency`, \
              `recovery` or `downtime`",
         )
-    } else if Quantity::PER_INPUT.contains(&quantity) && !case.capabilities().virtual_time {
+    } else if is_cost && !case.capabilities().virtual_time {
         Some("it is counted only in virtual time; set `deterministic = true`")
+    } else if quantity == Quantity::CpuPerInput && !is_charged {
+        Some("it is measured only if computing takes time; add [computing]")
     } else {
         None
     }

@@ -8,7 +8,7 @@ use aftermath_record::measure::{Certainty, Extent, Measure, rounded_up, title};
 use aftermath_record::quantity::{Number, Quantity};
 use aftermath_record::reading::Reading;
 use aftermath_record::record::{Record, Status};
-use aftermath_record::summary::{Report, Row};
+use aftermath_record::summary::{Report, Row, noise};
 use aftermath_runner::explore::campaign::Block;
 
 pub struct Requirements {
@@ -177,7 +177,12 @@ impl Requirements {
                     // The last steps of a cycle have the least of the stream left for a recovery.
                     let is_open =
                         row.stepping.is_some() && budget.excess(&at_least(&numbers)).is_none();
-                    if excess.is_some() && is_open {
+                    if row.is_charged && quantity.is_time() && is_within_noise(budget, &numbers) {
+                        undecided = Some(format!(
+                            "too close to {} to tell, because measured CPU time varies",
+                            budget.text
+                        ));
+                    } else if excess.is_some() && is_open {
                         undecided = Some(
                             "the stream ends before a recovery does; make the input longer"
                                 .to_owned(),
@@ -229,6 +234,21 @@ fn numbers(row: &Row, quantity: Quantity, records: &[Record]) -> Vec<RunValue> {
         Some(RunValue { run, number, weight_ppm: record.weight_ppm() })
     };
     records.iter().filter(|record| row.has(&record.run)).filter_map(number).collect()
+}
+
+/// Whether a limit would be met if the values were a little lower, and missed if they were a little
+/// higher.
+fn is_within_noise(budget: &Budget, values: &[RunValue]) -> bool {
+    let is_met = |change: fn(u64, u64) -> u64| {
+        let changed = |value: &RunValue| match value.number {
+            Number::Exactly(ns) => {
+                RunValue { number: Number::Exactly(change(ns, noise::of_time(ns))), ..*value }
+            }
+            Number::MoreThan(_) => RunValue { ..*value },
+        };
+        budget.excess(&Vec::from_iter(values.iter().map(changed))).is_none()
+    };
+    is_met(u64::saturating_sub) != is_met(u64::saturating_add)
 }
 
 /// The same values, with each lower bound taken for the value itself.

@@ -26,7 +26,7 @@ pub enum Unstepped {
 /// Why the scenario was left as it is.
 pub fn step_fault(scenario: &mut Scenario, row: &Row) -> Result<(), Unstepped> {
     let case = scenario.cases.first_mut();
-    let case = case.ok_or(Unstepped::Impossible("only the faults of a dataflow can be stepped"))?;
+    let case = case.ok_or(Unstepped::Impossible("there is no case"))?;
     let config = &mut case.config;
     if config.stepped_fault().is_some() {
         return Err(Unstepped::Needless);
