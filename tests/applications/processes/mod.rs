@@ -22,6 +22,7 @@ mod production;
 mod project;
 mod races;
 mod recipe;
+mod recovery_times;
 mod refusals;
 mod template;
 mod unwatched;
