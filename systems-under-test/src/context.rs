@@ -2,7 +2,7 @@
 
 use crate::plan::Plan;
 use crate::planted_bugs::Bug;
-use crate::protocol::{InstanceId, Nanos, NodeId};
+use crate::protocol::{InstanceId, Nanos, NodeId, RestartFrom};
 
 /// The instant, the node and the plan. A node has no clock and no randomness, and acts only through
 /// [`Effects`](crate::protocol::Effects).
@@ -25,6 +25,19 @@ impl Cx<'_> {
     pub fn peers(&self) -> impl Iterator<Item = NodeId> + '_ {
         let me = self.me;
         self.plan.instance(self.instance()).replicas.iter().copied().filter(move |n| *n != me)
+    }
+
+    /// A restart from this instance's save in the shared store: the newest if `number` is `None`.
+    pub(crate) fn shared_save(&self, number: Option<u64>, attempt: u32) -> RestartFrom {
+        RestartFrom::Shared { slot: self.instance().slot(), number, attempt }
+    }
+
+    /// A restart from the saves of all instances of this operator.
+    pub(crate) fn saves_of_all_instances(&self, number: u64, attempt: u32) -> RestartFrom {
+        let instances = &self.plan.operator_of(self.me).instances;
+        let slot = instances[0].slot();
+        let slots = instances.len() as u32;
+        RestartFrom::SharedSlots { slot, slots, number, attempt }
     }
 
     /// Whether the run plants this bug, for the few that stand inside the honest code.

@@ -1,11 +1,12 @@
 //! The recovery strategy of an operator: how it survives a failure, and which guarantee it claims.
 
 use crate::claim::{Answer, Situation};
+use crate::context::Cx;
 use crate::node::Node;
 use crate::options::{OptionDoc, Options};
 use crate::plan::{Feed, Plan};
 use crate::points::Point;
-use crate::protocol::{Nanos, NodeId};
+use crate::protocol::{Nanos, NodeId, RestartFrom};
 use std::fmt;
 
 /// What a strategy requires of its operators' edges. The planner combines the demands of both ends.
@@ -80,6 +81,18 @@ pub trait Strategy {
     /// operating system of a live machine would do.
     fn hears_refusals(&self) -> bool {
         false
+    }
+
+    /// The restart that takes the place of `restore`, if this encoded message cancels it. A task that
+    /// is restoring has no node yet, so the strategy decides. Either way, the message waits until the
+    /// process has started, as all others do.
+    fn cancels_restore(
+        &self,
+        _cx: &Cx,
+        _restore: RestartFrom,
+        _message: &[u8],
+    ) -> Option<RestartFrom> {
+        None
     }
 
     /// The longest time that a strategy waits before it restarts operators after a failure, ns.

@@ -93,3 +93,9 @@ pub(super) fn rescale_of(cx: &Cx) -> Option<Rescale> {
         region.instances.iter().map(|instance| cx.plan.instance(*instance).operator);
     operators.any(|operator| operator == rescale.operator).then_some(rescale)
 }
+
+/// The planned change of parallelism, if it concerns this node's own operator.
+pub(super) fn own_rescale(cx: &Cx) -> Option<Rescale> {
+    let operator = cx.plan.instance(cx.instance()).operator;
+    cx.plan.rescale.filter(|rescale| rescale.operator == operator)
+}

@@ -18,14 +18,14 @@
 //! ```
 
 use super::part::Part;
-use super::region::rescale_of;
+use super::region::{own_rescale, rescale_of};
 use super::task::RegionTask;
 use crate::blocks::InboxState;
 use crate::context::Cx;
 use crate::plan::Partitioning;
 use crate::prelude::*;
 use crate::protocol::{InstanceId, StreamId, Tuple};
-use crate::rescale::{RESCALED, Rescale};
+use crate::rescale::RESCALED;
 use std::collections::BTreeSet;
 
 /// One instance's part of the savepoint.
@@ -80,12 +80,6 @@ impl RegionTask {
         let part = self.covered_by_savepoint.iter().find(|(index, _)| *index == owner);
         part.is_some_and(|(_, covered)| covered.covers(tuple.id.stream, tuple.id.position))
     }
-}
-
-/// The planned change of parallelism, if it concerns this node's own operator.
-fn own_rescale(cx: &Cx) -> Option<Rescale> {
-    let operator = cx.plan.instance(cx.instance()).operator;
-    cx.plan.rescale.filter(|rescale| rescale.operator == operator)
 }
 
 /// The index of the instance that owned a tuple's key before the rescaling, if it has a key.

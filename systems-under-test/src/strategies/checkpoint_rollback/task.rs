@@ -10,6 +10,7 @@
 //! 4. It asks upstream to replay the inputs after the checkpoint, and processes inputs again.
 
 use super::barriers::Barriers;
+use super::cancelling::is_same_state;
 use super::commits::{Commits, Write};
 use super::local::LocalCopies;
 use super::messages::{Deployment, RegionMessage};
@@ -19,7 +20,6 @@ use crate::context::Cx;
 use crate::prelude::*;
 use crate::protocol::{InstanceId, Tuple, decode};
 use crate::replica::Admission;
-use crate::rescale::RESCALED;
 use std::collections::{BTreeSet, VecDeque};
 
 /// The points that a task marks.
@@ -354,8 +354,8 @@ impl RegionTask {
     /// Whether the task already has the state that a restart from checkpoint `number` in `term`
     /// would give it.
     fn has_already_restored(&self, term: Term, number: u64) -> bool {
-        let is_same_parallelism = (term >= RESCALED) == (self.term >= RESCALED);
-        self.awaits_resume && number == self.commits.restored_checkpoint && is_same_parallelism
+        let restored = (self.term, self.commits.restored_checkpoint);
+        self.awaits_resume && is_same_state(restored, (term, number))
     }
 
     /// Enters a new term without reading the checkpoint again. The task has processed nothing since

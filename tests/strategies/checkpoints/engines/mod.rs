@@ -1,6 +1,7 @@
 //! The options with which the simulator behaves as Flink and Kafka Streams do. The expected values
 //! are worked out by hand. Turmoil is slow, so only the random faults run in both worlds.
 
+mod cancelling;
 mod changelog;
 mod overdue;
 mod regions;

@@ -262,6 +262,9 @@ impl Machine {
         }
         if !self.takes_frames() && self.must_wait(work) {
             self.note_paused(work);
+            if let Work::Receive(frame) = work {
+                self.cancel_restore_for(now, frame);
+            }
             self.process.parked_items +=
                 u64::from(matches!(work, Work::Receive(frame) if frame.body.is_data()));
             self.process.parked.push(scheduled);

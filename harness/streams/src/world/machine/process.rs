@@ -6,12 +6,13 @@
 
 use super::agenda::{ANY_INCARNATION, ScheduledWork, StartState, Work, WorkClass};
 use super::{
-    Body, Exceeded, FaultHit, LeaseRequest, Machine, Misread, Origin, SharedRead, StoreAnswer,
-    WorldRequest,
+    Body, Exceeded, FaultHit, Frame, LeaseRequest, Machine, Misread, Origin, SharedRead,
+    StoreAnswer, WorldRequest,
 };
 use crate::plan::{Mutation, transfer};
 use crate::world::narrator::narrate;
 use aftermath_core::faults::{Effect, Left};
+use aftermath_systems::context::Cx;
 use aftermath_systems::node::Node;
 use aftermath_systems::operator::TooManyOutputs;
 use aftermath_systems::protocol::{Cause, Event, Nanos, NodeId, RestartFrom, Stored};
@@ -32,6 +33,8 @@ pub(super) struct Process {
     /// The strategy's state machine; `None` while the process is down or loading.
     pub node: Option<Box<dyn Node>>,
     pub phase: Phase,
+    /// The restart that the strategy has asked for, until the process has started.
+    restore: Option<RestartFrom>,
     /// Counts the processes on this machine, from 1.
     pub incarnation: u32,
     /// Whether the process is dead and the operating system refuses connections to it.
@@ -57,6 +60,7 @@ impl Default for Process {
         Process {
             node: None,
             phase,
+            restore: None,
             incarnation: 1,
             refuses: false,
             down_until: None,
@@ -144,6 +148,7 @@ impl Machine {
             Err(panic) => return self.note_panic(now, &*panic),
         }
         self.process.phase = Phase::Up;
+        self.process.restore = None;
         let incarnation = self.process.incarnation;
         if incarnation > 1 {
             narrate!(INFO, now, "{}: restarted from {from:?}", self.name());
@@ -187,6 +192,7 @@ impl Machine {
     pub(super) fn restart(&mut self, now: Nanos, from: RestartFrom) {
         self.end_incarnation(now);
         self.process.phase = Phase::Loading;
+        self.process.restore = Some(from);
         if let Some(stored) = self.storage.local_copy(from) {
             return self.load(now, Box::new(StartState { stored, from }));
         }
@@ -201,6 +207,29 @@ impl Machine {
             }
         };
         self.load(now, Box::new(StartState { stored, from }));
+    }
+
+    /// Asks the strategy whether a frame that arrives during a task's restore cancels it, and if so
+    /// restarts the process. The frames that waited for the old process wait for the new one.
+    pub(super) fn cancel_restore_for(&mut self, now: Nanos, frame: &Frame) {
+        let (Some(restore), Body::Message(message)) = (self.process.restore, &frame.body) else {
+            return;
+        };
+        let systems = &self.plan.systems;
+        let is_task = systems.operator_of(self.id).operator().is_some();
+        let is_paused = !self.faults.pauses.is_empty() || now < self.faults.late_until;
+        if !is_task || is_paused || self.is_lost(frame) {
+            return;
+        }
+        let cx = Cx { now, me: self.id, plan: systems };
+        let strategy = self.plan.strategy(systems.instance(cx.instance()).operator);
+        let Some(from) = strategy.cancels_restore(&cx, restore, message) else { return };
+        narrate!(INFO, now, "{}: restore cancelled", self.name());
+        let parked = std::mem::take(&mut self.process.parked);
+        let parked_items = self.process.parked_items;
+        self.restart(now, from);
+        self.process.parked = parked;
+        self.process.parked_items = parked_items;
     }
 
     /// The shared store answers a request for a lease, `delay` after it.
@@ -303,6 +332,7 @@ impl Machine {
             self.reset_credits(now);
         }
         self.process.node = None;
+        self.process.restore = None;
         self.process.incarnation += 1;
         self.service = Default::default();
         self.timers.clear();

@@ -52,6 +52,12 @@ impl Machine {
         self.lost_frames.push(frames);
     }
 
+    /// Whether a frame was lost with its sender.
+    #[inline]
+    pub(super) fn is_lost(&self, frame: &Frame) -> bool {
+        self.lost_frames.iter().any(|lost| lost.include(frame))
+    }
+
     /// Counts a frame that is no longer in flight.
     #[inline]
     pub(super) fn note_arrival(&mut self, frame: &Frame) {
@@ -66,7 +72,7 @@ impl Machine {
 
     pub(super) fn receive(&mut self, now: Nanos, frame: BoxedFrame) {
         self.note_arrival(&frame);
-        if self.is_down() || self.lost_frames.iter().any(|lost| lost.include(&frame)) {
+        if self.is_down() || self.is_lost(&frame) {
             self.log.frames_lost += 1;
             self.note_passage(now, &frame, true);
             self.free_dropped(now, &frame);
