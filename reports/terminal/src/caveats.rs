@@ -4,9 +4,10 @@
 use crate::engine_notes;
 use crate::grid::clean;
 use aftermath_record::format::conditions::{
-    Checkpoints, Conditions, HeldBack, Loss, Overload, Reader, Restarts,
+    Checkpoints, Conditions, HeldBack, Loss, Overload, Reader, Restarts, TimeoutInReach,
 };
 use aftermath_record::format::quantity::Quantity;
+use aftermath_record::format::step::Stepping;
 use aftermath_record::summary::row::Row;
 use aftermath_record::words::{amount, distinct, list, share, shown_case, time};
 
@@ -18,13 +19,14 @@ const NAMES_MAX: usize = 4;
 type Sentence = fn(&Conditions, bool) -> Option<String>;
 
 /// The causes of losses come first.
-const SENTENCES: [Sentence; 18] = [
+const SENTENCES: [Sentence; 19] = [
     |of, _| lost(of, Loss::TransactionTimeout),
     |of, _| lost(of, Loss::Failover),
     |of, _| lost(of, Loss::SourceCannotReplay),
     |of, _| lost(of, Loss::LostSave),
     |of, _| lost(of, Loss::Overwritten),
     |of, _| lost(of, Loss::RepeatedInputs),
+    |of, _| of.timeout_in_reach.map(timeout_in_reach),
     |of, is_worst| of.without_fault.map(|restarts| restarting(restarts, is_worst)),
     |of, is_worst| of.checkpoint_timeouts.map(|count| timing_out(count, is_worst)),
     |of, is_worst| of.overload.as_ref().map(|overload| overloaded(overload, is_worst)),
@@ -106,6 +108,12 @@ fn not_evident(row: &Row, rows: &[Row]) -> Conditions {
     };
     let mut conditions = row.conditions.clone();
     conditions.deduplicating_reader.take_if(|_| rows.iter().any(shows_duplicates));
+    // A loss, or steps through every stage of a checkpoint, have settled what the timeout does.
+    if conditions.losses.contains(&Loss::TransactionTimeout)
+        || row.stepping == Some(Stepping::Whole)
+    {
+        conditions.timeout_in_reach = None;
+    }
     conditions
 }
 
@@ -145,6 +153,16 @@ fn lost(conditions: &Conditions, loss: Loss) -> Option<String> {
         Loss::NotCovered => return None,
     };
     conditions.losses.contains(&loss).then(|| format!("outputs were lost {why}"))
+}
+
+fn timeout_in_reach(TimeoutInReach { age_ns, timeout_ns }: TimeoutInReach) -> String {
+    format!(
+        "a fault just before a commit may lose outputs: the interval and the restart take up to {}, \
+         and `sink.transaction_timeout` is {}; raise it, or test that instant with `at = {{ \
+         stepped_from = TIME }}`",
+        time(age_ns as f64),
+        time(timeout_ns as f64)
+    )
 }
 
 fn up_to(is_worst: bool) -> &'static str {

@@ -48,6 +48,7 @@ pub fn conditions(case: &Comparison, observed: &Guarantee) -> Conditions {
         pipelined_regions: engines::restarted_pipelined_regions(case.run, &case.failovers),
         skipped_checkpoints: [reference, case.run].into_iter().any(engines::skipped_checkpoints),
         time_error_ppm: None,
+        timeout_in_reach: None,
     }
 }
 

@@ -13,6 +13,7 @@
 //! | When can a fault explain an error? | [`outages`] |
 //! | What does a sample of the keys stand for? | `sample` |
 //! | At which limit was a run ended? | [`stopped`] |
+//! | Could a transaction have timed out? | `timeout_in_reach` |
 //! | How long may it take? | [`timeouts`] |
 
 pub mod checkers;
@@ -28,4 +29,5 @@ pub mod record;
 mod sample;
 pub mod stopped;
 pub mod timeline;
+mod timeout_in_reach;
 pub mod timeouts;

@@ -11,6 +11,7 @@ use crate::judge::metrics::rescaling::rescaling;
 use crate::judge::metrics::source_lag::{Standstill, source_lag};
 use crate::judge::metrics::stream_length::tuples_needed;
 use crate::judge::sample::{scale_counts, time_error_ppm};
+use crate::judge::timeout_in_reach::timeout_in_reach;
 use crate::world::run::RunLog;
 use aftermath_judge::record::{Measurements, RunDescription, RunId, build, option};
 use aftermath_record::record::{Counts, Disruption, Fault, Record, Recovery};
@@ -88,6 +89,7 @@ pub fn record_with(
         measured.tuples_needed = tuples_needed(run, reference, &measured);
     }
     measured.conditions.time_error_ppm = time_error_ppm(config, reference, &measured.faults);
+    measured.conditions.timeout_in_reach = timeout_in_reach(run, reference, &measured.faults);
     scale_counts(&mut measured, config.scale);
     build(description, measured, verdict.findings)
 }

@@ -55,6 +55,21 @@ pub struct Conditions {
     /// Whether the input of an application ended before its stepped fault had met the longest recovery.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub input_too_short: bool,
+    /// Set if no transaction was lost to its timeout, but the same fault could lose one at another
+    /// instant.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub timeout_in_reach: Option<TimeoutInReach>,
+}
+
+/// A transaction timeout that a checkpoint interval and a restart together exceed.
+///
+/// The order is by age.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
+pub struct TimeoutInReach {
+    /// The age that a transaction can reach if the fault delays its commit.
+    pub age_ns: u64,
+    /// The value of `sink.transaction_timeout`.
+    pub timeout_ns: u64,
 }
 
 /// A reader that hides repeated outputs, by its value of `sink.reads`.

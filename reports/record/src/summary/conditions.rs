@@ -22,5 +22,6 @@ impl Conditions {
         self.skipped_checkpoints |= other.skipped_checkpoints;
         self.input_too_short |= other.input_too_short;
         self.time_error_ppm = self.time_error_ppm.max(other.time_error_ppm);
+        self.timeout_in_reach = self.timeout_in_reach.max(other.timeout_in_reach);
     }
 }

@@ -8,7 +8,9 @@ use super::{Body, Frame, LeaseRequest, Machine, Mark, Origin, WorldRequest};
 use crate::world::narrator::narrate;
 use aftermath_judge::outputs::{Delivery, Route};
 use aftermath_systems::plan::Plan;
-use aftermath_systems::protocol::{Cause, Effect, Item, Link, Nanos, NodeId, Transaction, Tuple};
+use aftermath_systems::protocol::{
+    Cause, Effect, Item, Link, MILLISECOND, Nanos, NodeId, Transaction, Tuple,
+};
 
 impl Machine {
     /// Carries out one effect. It is read in its place, because moving it would copy it twice.
@@ -100,6 +102,13 @@ impl Machine {
                     self.log.timeouts.extend(self.outside.time_out(writer, step, now, timeout));
                 }
                 let outputs = self.outside.change(writer, step, now).into_iter();
+                if let Some(oldest) = outputs.as_slice().first()
+                    && timeout > 0
+                {
+                    let length =
+                        now - oldest.at + Nanos::from(oldest.transaction_age_ms) * MILLISECOND;
+                    self.log.longest_transaction_ns = self.log.longest_transaction_ns.max(length);
+                }
                 if !systems.settings.reads_uncommitted {
                     let visible = outputs.map(|output| committed(output, now, origin.lineage));
                     self.log.deliveries.extend(visible);

@@ -72,6 +72,9 @@ pub struct MachineLog {
     pub misreads: Vec<Misread>,
     /// Transactions that outlived `sink.transaction_timeout`.
     pub timeouts: Vec<Timeout>,
+    /// The longest time from the barrier before a transaction to its commit, ns. Kept if
+    /// transactions can time out.
+    pub longest_transaction_ns: Nanos,
     /// Inputs that waited for the processor when their source said hello: the instant, and the key.
     pub queued_at_hello: Vec<(Nanos, u32)>,
     pub flow: FlowLog,

@@ -4,7 +4,7 @@
 
 use crate::format::application::Cost;
 use crate::format::conditions::{
-    Checkpoints, Conditions, HeldBack, Loss, Overload, Reader, Restarts,
+    Checkpoints, Conditions, HeldBack, Loss, Overload, Reader, Restarts, TimeoutInReach,
 };
 use crate::format::coverage::{Covered, RunCoverage};
 use crate::format::grounds::{Grounds, Property, Violation};
@@ -69,6 +69,7 @@ fn full() -> Vec<Record> {
         scale: Some(2),
         time_error_ppm: Some(1),
         input_too_short: true,
+        timeout_in_reach: Some(TimeoutInReach { age_ns: 1, timeout_ns: 1 }),
     };
     record.refused = Some(1);
     record.inputs = Some(1);
