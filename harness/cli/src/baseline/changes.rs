@@ -100,13 +100,14 @@ pub fn compare(compared: &Compared) -> Vec<Change> {
                     |name: &&String| as_before.values.get(*name) != row.values.get(*name);
                 redefined.extend(old.values.keys().filter(is_redefined).map(String::as_str));
             }
-            Some(old) => match old.by_seed().zip(row.by_seed()) {
+            Some(old) => match old.by_seed(old).zip(row.by_seed(old)) {
                 Some((old, row)) => changes.extend(of_row(name, &old, &row, tolerances)),
                 None => changes.extend(of_row(name, old, row, tolerances)),
             },
         }
     }
     changes.extend(new_quantities(before, now));
+    changes.extend(new_steps(before, now));
     if !redefined.is_empty() {
         let names = Vec::from_iter(redefined).join(", ");
         let text = format!("compared by earlier definitions until --bless: {names}");
@@ -135,6 +136,16 @@ fn new_quantities(before: &Rows, now: &Rows) -> Option<Change> {
     let names = Vec::from_iter(names).join(", ");
     let text = format!("not in the baseline, and not compared until --bless: {names}");
     (!names.is_empty()).then(|| Change::note(text))
+}
+
+/// A note if a stepped fault has gained steps since the baseline was written.
+fn new_steps(before: &Rows, now: &Rows) -> Option<Change> {
+    let has_gained = |(case, row): (&CaseName, &Row)| {
+        before.get(case).is_some_and(|old| row.extends_steps_of(old).is_some())
+    };
+    let text = "a stepped fault has more steps than in the baseline; until --bless, they count only \
+                if they show that its worst case was wrong";
+    now.iter().any(has_gained).then(|| Change::note(text.to_string()))
 }
 
 /// A new row in a few words.
