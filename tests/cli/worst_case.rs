@@ -1,7 +1,7 @@
 //! The commands with a fault whose cost depends on its instant: a job delays its output by an
 //! interval if a commit falls into its restart or its replay, and not at all otherwise.
 
-use crate::support::{Scratch, aftermath, records_in};
+use crate::support::{Scratch, aftermath, records_in, text_of};
 use aftermath_record::measure::Extent;
 use aftermath_record::quantity::Quantity;
 use aftermath_record::summary::Report;
@@ -104,6 +104,46 @@ fn a_baseline_compares_the_worst_and_the_mean_although_the_steps_move() {
     let changes = check("4s", &["--fail-on", "regression", "--details"]).exits(1).stdout;
     assert!(changes.contains("mean.output.stopped"), "{changes}");
     assert!(!changes.contains("stratum"), "{changes}");
+}
+
+/// A baseline of one seed as a release without the second round of steps wrote it.
+fn with_first_round_only(baseline: &str) -> String {
+    let shortened = baseline.lines().map(|line| match line.split_once(" = [") {
+        Some((name, list)) if !line.starts_with('#') => {
+            let first: Vec<&str> = list.split(", ").take(24).collect();
+            format!("{name} = [{}]\n", first.join(", "))
+        }
+        _ => format!("{}\n", line.replace("strata = 42", "strata = 24")),
+    });
+    shortened.collect()
+}
+
+#[test]
+#[ignore = "gate"]
+fn a_baseline_without_the_second_round_fails_only_if_its_worst_case_was_wrong() {
+    // The interval and the restart take 37 s.
+    for (timeout, code) in [("1m", 0), ("35s", 1)] {
+        let scratch = Scratch::new("first-round-baseline");
+        let text = format!(
+            "seeds = '0..1'
+            strategies = ['checkpoint-rollback']
+            pipeline = {{ name = 'keyed-count' }}
+            input = {{ generated = {{ tuples = 150, keys = 5 }}, rate_per_s = 1 }}
+            timing = {{ heartbeat = '1s', misses = 5, redirect = '2s', interval = '30s' }}
+            storage.latency = '20ms'
+            sink = {{ kind = 'transactional', transaction_timeout = '{timeout}' }}
+            fault = [{{ machine-loss.node = 'format', at.stepped_from = '1m' }}]"
+        );
+        let path = scratch.write("job.toml", text);
+        let baseline = scratch.at("baseline.toml");
+        let out = scratch.at("out");
+        let check = ["check", &path, "--baseline", &baseline, "--out", &out, "--details"];
+        aftermath(&[&check[..], &["--bless"]].concat()).exits(0);
+        scratch.write("baseline.toml", with_first_round_only(&text_of(&baseline)));
+        let printed = aftermath(&check).exits(code).unwrapped();
+        assert!(printed.contains("more steps than in the baseline"), "{printed}");
+        assert_eq!(printed.contains("lost 0 → 30"), code == 1, "{printed}");
+    }
 }
 
 #[test]

@@ -1,7 +1,7 @@
 //! A strategy of somebody else's crate: written from the documentation alone, registered beside the
 //! built-in ones, run by a scenario, judged. So that the README's promise is kept by a test.
 
-use crate::support::root;
+use crate::support::{campaign, root};
 use aftermath_core::Registry;
 use aftermath_record::record::{Record, RunIdentity, Status, Time, ValueClass};
 use aftermath_runner::explore::campaign::{Campaign, Outcome};
@@ -205,6 +205,25 @@ fn run(entry: StrategyEntry) -> Outcome {
     let replayed = |record: &Record| record.replay.starts_with("my-engine replay foreign.toml ");
     assert!(outcome.records.iter().all(replayed), "by the program that has the strategy");
     outcome
+}
+
+#[test]
+fn a_stepped_fault_tries_the_stages_that_the_strategy_does_not_mark() {
+    let text = "seeds = '0..1'
+        strategies = ['shared-standby']
+        pipeline = { name = 'keyed-count', protect = ['count'] }
+        input = { generated = { tuples = 60, keys = 5 }, rate_per_s = 10 }
+        timing = { heartbeat = '200ms', interval = '1s', phases.checkpoint = '500ms' }
+        storage.latency = '30ms'
+        fault = [{ machine-loss.node = 'count', at.stepped_from = '2s' }]";
+    let scenario = scenario::parse(text, "foreign.toml", root(), &Registry::built_in().with(ENTRY))
+        .unwrap_or_else(|problems| panic!("{problems}"));
+    let records = campaign(&scenario).records;
+    let instants = BTreeSet::from_iter(records.iter().map(|record| record.faults[0].at_ns));
+    // The state is cut at 2,500 ms, and durable at 2,530 ms.
+    for ms in [2_499, 2_500, 2_529, 2_530] {
+        assert!(instants.contains(&(ms * 1_000_000)), "{ms} ms: {instants:?}");
+    }
 }
 
 /// Who spoke in the broken runs.

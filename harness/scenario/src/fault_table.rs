@@ -234,17 +234,18 @@ pub enum FaultAt {
     },
     Stepped {
         /// Steps the fault through one cycle of the job, from this time on, to find its best, mean
-        /// and worst case. For strategies, whose phase of heartbeats varies too, and for applications
-        /// in virtual time.
+        /// and worst case. Under a strategy, the phase of heartbeats varies too, and so does the offset
+        /// between checkpoints and windows. It is also for applications in virtual time.
         #[schemars(example = &"3s")]
         stepped_from: Ticks,
         /// The time through which the fault is stepped. Default: one cycle, in which checkpoints
         /// and windows repeat; in an application, three quarters of the input that is left.
         #[schemars(example = &"1s")]
         span: Option<Positive>,
-        /// The number of runs for each seed. Default: 24, and up to 128 for a cycle with several
-        /// checkpoints or windows, or for several instances that recover on their own; 16 in an
-        /// application.
+        /// The number of runs with which each seed goes through the cycle. Three quarters as many
+        /// follow, at the stages of a checkpoint. Default: 24, and up to 128 for a cycle with several
+        /// checkpoints or windows, or for several instances that recover on their own. In an
+        /// application it is the number of all runs, by default 16.
         #[schemars(range(min = 8, max = 1_000), example = 24)]
         steps: Option<u32>,
         /// Whether the fault also hits the other instances of its operators. Default: true if the

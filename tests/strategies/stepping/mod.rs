@@ -1,6 +1,7 @@
 //! A stepped fault finds the best, mean and worst case. The values are worked out by hand.
 
 mod random;
+mod stages;
 
 use crate::support::reader::{read, wrong};
 use crate::support::{campaign, parse};
@@ -54,7 +55,7 @@ fn duplicates_range_over_an_interval_and_downtime_over_a_heartbeat() {
     // An outage starts with the next output that is due, up to 250 ms after the fault.
     assert_extent(&row, Quantity::Stopped, SECOND, [5.7..=6.1, 6.25..=6.55, 6.75..=7.1]);
     assert_eq!(row.stepping, Some(Stepping::Whole));
-    assert_eq!(records.len(), 24);
+    assert_eq!(records.len(), 24 + 18);
     assert_eq!(records.iter().map(Record::weight_ppm).sum::<u32>(), WHOLE_WEIGHT);
 }
 

@@ -25,11 +25,17 @@ pub const EXTREME_STEPS: usize = 8;
 const CURVES_MAX: u16 = 3;
 
 impl Case {
-    /// The number of runs for each seed, if the case has a stepped fault.
+    /// The number of runs for each seed, if the case has a stepped fault: those of the first round,
+    /// and three quarters as many for the stages of a checkpoint and its offsets from the windows.
+    pub fn steps(&self) -> Option<u32> {
+        self.first_steps().map(|first| first + first * 3 / 4)
+    }
+
+    /// The number of steps in the first round, which follows the results through the cycle.
     ///
     /// Instances that recover on their own have their own phases, so each needs its own steps.
     /// All seeds must have the same number of runs, so drawn settings have no say in it.
-    pub fn steps(&self) -> Option<u32> {
+    pub fn first_steps(&self) -> Option<u32> {
         let config = &self.config;
         let fault = &config.faults[config.stepped_fault()?];
         if let FaultAt::Stepped { steps: Some(steps), .. } = fault.at {

@@ -9,6 +9,7 @@
 //! again, or to its end, and is judged like any run. A sample of the runs is repeated from the
 //! start, and both verdicts must be the same.
 
+mod cycle;
 mod failure;
 mod fork;
 mod kinds;
@@ -19,6 +20,7 @@ mod rejoin;
 mod run;
 mod verdict;
 
+pub use cycle::{CyclePoint, CyclePoints};
 pub use failure::{Failure, Lengths, written};
 pub use fork::{Forked, SweepContext};
 pub use kinds::{FAULTS, Faults, KILLS, KINDS};

@@ -19,11 +19,15 @@ pub struct Step {
     pub instance_shift: u16,
     /// The offset of all heartbeats within their period.
     pub heartbeat_phase_ns: u64,
+    /// The offset of checkpoints and acknowledgements within the interval, if the step moves them
+    /// against the windows. Otherwise the scenario or the seed decides it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub checkpoint_phase_ns: Option<u64>,
     /// The share of the cycle for which the run stands in means. It is 0 for a run that only looks
     /// for the best or the worst case.
     pub weight_ppm: u32,
     /// Whether a worse case may lie beyond the steps, because the case has further faults, or the
-    /// steps cover only a part of the job's cycle.
+    /// steps cover only a part of the job's cycle or of the stages of its checkpoints.
     pub is_partial: bool,
 }
 

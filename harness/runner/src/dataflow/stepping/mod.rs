@@ -1,6 +1,6 @@
 //! Steps a fault through one cycle of a job, to find its best, mean and worst case.
 //!
-//! A step is an ordinary run of the case, with a fixed instant, target and phase of heartbeats, and
+//! A step is an ordinary run of the case, with a fixed instant, target and phases of timers, and
 //! with a reference run of its own. The steps of a seed are numbered like strata. Each is chosen
 //! from the results of those before it, so all of them are made together.
 //!
@@ -9,16 +9,22 @@
 //! | In which order are the steps chosen? | `search` |
 //! | How long is the cycle if checkpoints are slow? | `extent` |
 //! | At which known instants may a result jump? | `landmarks` |
+//! | At which instants does a checkpoint enter its next stage? | `stages` |
+//! | Which offsets between checkpoints and windows are the worst? | `offsets` |
+//! | When has a job with windows caught up? | `catch_up` |
 //! | How old is the last heartbeat? | `heartbeat` |
 //! | Where is the next step, and what does each weigh? | `curve` |
 //! | How does a step become a configuration? | `placement` |
 
+mod catch_up;
 mod curve;
 mod extent;
 mod heartbeat;
 mod landmarks;
+mod offsets;
 mod placement;
 mod search;
+mod stages;
 
 use super::plan::RunPlan;
 use super::subject::StrategySubject;
@@ -86,7 +92,7 @@ impl<'a> SteppedSubject<'a> {
     fn make_steps(&self, seed: u64) -> Vec<JudgedRun> {
         let config = &self.case.config;
         let reference = run(&Rc::new(RunPlan::reference(config, Seed(seed))), false);
-        search::make_steps(self.case, &reference, &|number, step| {
+        search::make_steps(self.case, Seed(seed), &reference, &|number, step| {
             let placed = PlacedCase::at(self.case, step);
             let mut run = self.subject(&placed).run(RunId { seed, stratum: Some(number) });
             placed.describe(self.scenario, &mut run.record);

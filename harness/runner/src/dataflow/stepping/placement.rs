@@ -1,21 +1,33 @@
-//! Where a step puts the fault: its instant, its target, and the phase of the heartbeats.
+//! Where a step puts the fault: its instant, its target, and the phases of the timers.
 
 use crate::dataflow::world::run::RunLog;
 use aftermath_record::format::step::Step;
 use aftermath_scenario::config::{FaultAt, FaultConfig, FaultPlace, RunConfig};
 use aftermath_scenario::values::Time;
 use aftermath_systems::plan::Plan;
-use aftermath_systems::protocol::InstanceId;
+use aftermath_systems::protocol::{InstanceId, Nanos};
 
-/// The configuration in which the stepped fault has the instant, target and phase of one step.
+/// The configuration in which the stepped fault has the instant, target and phases of one step.
 pub(super) fn placed(config: &RunConfig, step: Step) -> RunConfig {
-    let mut placed = config.clone();
+    let mut placed = with_checkpoint_phase(config, step.checkpoint_phase_ns);
     let Some(number) = config.stepped_fault() else { return placed };
     placed.cluster.timing.phases.heartbeat = Some(Time(step.heartbeat_phase_ns));
     let fault = &mut placed.faults[number];
     fault.at = FaultAt::Instant(Time(step.at_ns));
     fault.place = shifted(config, &fault.place, step.instance_shift);
     placed
+}
+
+/// The configuration with checkpoints at this phase, if one is given. Acknowledgements move with
+/// them, unless the scenario fixes their phase: some strategies have no other checkpoints.
+pub(super) fn with_checkpoint_phase(config: &RunConfig, phase: Option<Nanos>) -> RunConfig {
+    let mut moved = config.clone();
+    if let Some(phase) = phase {
+        let phases = &mut moved.cluster.timing.phases;
+        phases.checkpoint = Some(Time(phase));
+        phases.ack.get_or_insert(Time(phase));
+    }
+    moved
 }
 
 /// The same targets, each moved on by `shift` instances of its operator.

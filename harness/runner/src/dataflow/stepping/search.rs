@@ -4,24 +4,35 @@
 //! Instances can differ in their load and in the phase of their checkpoints, so a case with enough
 //! steps has several curves. The other steps have no weight. They repeat the peaks of the curves
 //! with the slowest detection and on other instances, and the lowest point with the fastest.
+//!
+//! That is the first round. Users keep the numbers of its steps in commands and baselines, so it must
+//! go on choosing the same ones. `second_round` follows it with more steps that have no weight.
+
+mod late_results;
+mod second_round;
 
 use super::curve::{Curve, FOLLOWED, Point};
 use super::extent::{SteppedInstants, stepped_instants};
 use super::heartbeat::{self, Ages};
 use super::landmarks::{Landmark, Landmarks};
-use super::placement::{shifts_by_load, targets};
+use super::placement::{shifts_by_load, targets, with_checkpoint_phase};
+use crate::dataflow::plan::RunPlan;
+use crate::dataflow::sweep::CyclePoints;
 use crate::dataflow::world::run::RunLog;
 use crate::subject::JudgedRun;
+use aftermath_core::seed::Seed;
 use aftermath_record::format::step::Step;
 use aftermath_record::quantity::Number;
 use aftermath_scenario::config::{Case, EXTREME_STEPS, FaultConfig, RunConfig};
-use aftermath_systems::protocol::{InstanceId, Nanos};
+use aftermath_systems::protocol::{InstanceId, Nanos, NodeId};
 use std::ops::Range;
+use std::rc::Rc;
 
 /// Makes all steps of the stepped fault of `case` with `run`, and returns them in their order. Each
 /// record has its [`Step`].
 pub(super) fn make_steps(
     case: &Case,
+    seed: Seed,
     reference: &RunLog,
     run: &dyn Fn(u32, Step) -> JudgedRun,
 ) -> Vec<JudgedRun> {
@@ -29,7 +40,7 @@ pub(super) fn make_steps(
     let fault = &config.faults[config.stepped_fault().expect("the case has a stepped fault")];
     let SteppedInstants { range: cycle, is_whole_cycle } =
         stepped_instants(config, fault, reference);
-    let count = case.steps().expect("the fault is stepped") as usize;
+    let count = case.first_steps().expect("the fault is stepped") as usize;
     let shifts = shifts_by_load(config, reference, fault);
     let traced =
         (count.saturating_sub(EXTREME_STEPS) / config.steps_of_curve()).clamp(1, shifts.len());
@@ -37,6 +48,7 @@ pub(super) fn make_steps(
     let extremes = if has_extremes { EXTREME_STEPS.min(count / 3) } else { 0 };
     let mut search = Search {
         config,
+        seed,
         reference,
         fault,
         cycle,
@@ -62,6 +74,7 @@ pub(super) fn make_steps(
         }
     }
     search.try_extremes(&points, count);
+    search.second_round(case.steps().expect("the fault is stepped") as usize);
     let mut runs = search.runs;
     for (number, weight_ppm) in weights {
         runs[number].record.step.as_mut().expect("every run is a step").weight_ppm = weight_ppm;
@@ -71,6 +84,7 @@ pub(super) fn make_steps(
 
 struct Search<'a> {
     config: &'a RunConfig,
+    seed: Seed,
     reference: &'a RunLog,
     fault: &'a FaultConfig,
     cycle: Range<Nanos>,
@@ -188,6 +202,52 @@ impl Search<'_> {
         if at - self.cycle.start >= by { at - by } else { at + self.span() - by }
     }
 
+    /// The protocol points of the cycle without faults, with checkpoints at this phase.
+    fn protocol_points(&self, phase: Option<Nanos>) -> CyclePoints {
+        let plan = match phase {
+            Some(_) => {
+                Rc::new(RunPlan::reference(&with_checkpoint_phase(self.config, phase), self.seed))
+            }
+            None => Rc::clone(&self.reference.plan),
+        };
+        CyclePoints::of(&plan, &self.cycle)
+    }
+
+    /// The machines that the fault hits at the busiest shift. Instances of one operator have the same
+    /// stages, so the first stands for all.
+    fn target_nodes(&self) -> Vec<NodeId> {
+        let plan = &self.reference.plan.systems;
+        let mut instances = self.targets(self.busiest_shift());
+        instances.dedup_by_key(|instance| plan.instance(*instance).operator);
+        let named = self.fault.place.targets().first().and_then(|target| target.replica);
+        let mut nodes = Vec::new();
+        for instance in instances {
+            let replicas = &plan.instance(instance).replicas;
+            nodes.push(*replicas.get(usize::from(named.unwrap_or(0))).unwrap_or(&replicas[0]));
+        }
+        nodes
+    }
+
+    /// A step on the busiest target with the slowest detection.
+    fn slow_step(&self, at: Nanos, checkpoint_phase_ns: Option<Nanos>) -> Step {
+        Step { checkpoint_phase_ns, ..self.step(at, self.busiest_shift(), self.ages.slowest) }
+    }
+
+    /// Makes those of the steps that are new, until there are `count` runs in all. Returns whether
+    /// none was left out.
+    fn make_new(&mut self, steps: Vec<Step>, count: usize) -> bool {
+        for step in steps {
+            if self.runs.iter().any(|run| run.record.step == Some(step)) {
+                continue;
+            }
+            if self.runs.len() >= count {
+                return false;
+            }
+            self.make(step);
+        }
+        true
+    }
+
     fn make(&mut self, step: Step) -> &JudgedRun {
         let number = self.runs.len();
         self.runs.push((self.run)(number as u32, step));
@@ -199,6 +259,7 @@ impl Search<'_> {
             at_ns,
             instance_shift,
             heartbeat_phase_ns: heartbeat::phase(self.config, at_ns, age),
+            checkpoint_phase_ns: None,
             weight_ppm: 0,
             is_partial: self.is_partial,
         }

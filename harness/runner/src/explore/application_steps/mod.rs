@@ -103,9 +103,14 @@ impl<'a> SteppedApplication<'a> {
                 Instant::After(_) => 0,
             };
             let at_ns = instant.at_ns();
-            let step =
-                Step { at_ns, instance_shift: 0, heartbeat_phase_ns: 0, weight_ppm, is_partial };
-            record.step = Some(step);
+            record.step = Some(Step {
+                at_ns,
+                instance_shift: 0,
+                heartbeat_phase_ns: 0,
+                checkpoint_phase_ns: None,
+                weight_ppm,
+                is_partial,
+            });
             record.conditions.input_too_short = is_cut_short;
             real.rewrite_record(&self.subject(self.case), record);
         }

@@ -5,7 +5,7 @@ use super::frame::{Body, HandlerId};
 use super::input_waits::InputWaits;
 use super::passages::Passages;
 use super::state_writes::StateWrites;
-use super::steps::{EffectKind, EventKind, Step};
+use super::steps::{EffectKind, EventKind, Step, is_output};
 use crate::plan::{Limits, LinkImpact};
 use aftermath_judge::outputs::Delivery;
 use aftermath_systems::protocol::{
@@ -407,8 +407,9 @@ impl MachineLog {
             }
         }
         if let Some(steps) = &mut self.steps {
+            let has_outputs = effects.iter().any(is_output);
             let effects = effects.iter().map(EffectKind::of).collect();
-            steps.push(Step { at, handler, led, event: event.kind, effects, done: 0 });
+            steps.push(Step { at, handler, led, event: event.kind, effects, has_outputs, done: 0 });
         }
     }
 

@@ -42,6 +42,7 @@ fn full() -> Vec<Record> {
         at_ns: 1,
         instance_shift: 1,
         heartbeat_phase_ns: 1,
+        checkpoint_phase_ns: Some(1),
         weight_ppm: 1,
         is_partial: false,
     });

@@ -1,0 +1,123 @@
+//! The steps that move checkpoints against windows so that results come as late as they can.
+//!
+//! Each search begins with a fault at the end of the last stages of a checkpoint, one of which has
+//! the longest replay, and so the longest downtime. It then looks for the longest recovery time.
+//! `offsets` has a picture.
+
+use super::Search;
+use crate::dataflow::stepping::catch_up::CatchUp;
+use crate::dataflow::stepping::offsets::Close;
+use crate::dataflow::stepping::stages::Stages;
+use crate::dataflow::sweep::CyclePoints;
+use aftermath_record::format::step::Step;
+use aftermath_record::quantity::{Number, Quantity};
+use aftermath_systems::protocol::Nanos;
+
+/// The most stages at whose end a fault is tried.
+const STAGES_MAX: usize = 3;
+
+/// The most steps that look for the last close.
+const LAST_CLOSES_MAX: usize = 4;
+
+/// The first fault that misses a commit is located to one part in so many of its recovery time.
+const ACCURACY: u64 = 30;
+
+impl Search<'_> {
+    /// Tries late closes and then the last one, for a sink that shows results at once. `run` and
+    /// `stages` have their checkpoints at `phase`. Returns whether `count` runs in all sufficed.
+    pub(super) fn delay_close(
+        &mut self,
+        close: Close,
+        run: &CyclePoints,
+        stages: &Stages,
+        phase: Nanos,
+        count: usize,
+    ) -> bool {
+        let at = close.at.saturating_sub(run.plan.tick_ns).clamp(self.cycle.start, self.cycle.end);
+        let phases =
+            self.last_ends(stages).into_iter().map(|end| close.late_phase(run, phase, end));
+        let late: Vec<Step> = phases.map(|phase| self.slow_step(at, Some(phase))).collect();
+        if !self.make_new(late.clone(), count) {
+            return false;
+        }
+        let Some(worst) = late.into_iter().max_by_key(|step| self.recovery_time(*step)) else {
+            return true;
+        };
+        let mut catch_up = CatchUp::new(self.recovery_time(worst), close.period);
+        for _ in 0..LAST_CLOSES_MAX {
+            let Some(due) = catch_up.next_close() else { break };
+            let Some(step) = self.ahead_of_close(worst, due, close.period) else { break };
+            if !self.make_new(vec![step], count) {
+                return false;
+            }
+            catch_up.add(due, self.recovery_time(step));
+        }
+        true
+    }
+
+    /// Tries a close just before a barrier, for a sink that commits. The results then need the replay
+    /// of a whole interval, and miss most commits. The recovery ends with a commit, so it is longest
+    /// after the earliest fault that misses as many. Returns whether `count` runs in all sufficed.
+    pub(super) fn delay_commit(&mut self, close: Close, run: &CyclePoints, count: usize) -> bool {
+        let interval = self.config.cluster.timing.interval.ns();
+        let phase = Some(close.barrier_phase(run));
+        let stages = Stages::of(
+            &self.protocol_points(phase),
+            &self.target_nodes(),
+            Some(close),
+            &self.cycle,
+        );
+        let ends = self.last_ends(&stages).into_iter();
+        let late: Vec<Step> = ends.map(|end| self.slow_step(end, phase)).collect();
+        if !self.make_new(late.clone(), count) {
+            return false;
+        }
+        let Some(worst) = late.into_iter().max_by_key(|step| self.recovery_time(*step)) else {
+            return true;
+        };
+        let recovery = self.recovery_time(worst);
+        // A fault so much earlier misses as many commits, and one a whole interval earlier does not.
+        let mut missing = 0;
+        let mut in_time = interval;
+        // A recovery within half an interval has missed no commit.
+        while recovery > interval / 2 && in_time - missing > (recovery + missing) / ACCURACY + 1 {
+            let earlier = missing.midpoint(in_time);
+            let step = self.slow_step(self.moved_back(worst.at_ns, earlier), phase);
+            if !self.make_new(vec![step], count) {
+                return false;
+            }
+            if self.recovery_time(step) + interval / 2 > recovery + earlier {
+                missing = earlier;
+            } else {
+                in_time = earlier;
+            }
+        }
+        true
+    }
+
+    /// The ends of the last stages of a checkpoint. Of stages that end within a hundredth of the
+    /// interval, the first stands for all, because the checkpoint may survive a fault in the others.
+    fn last_ends(&self, stages: &Stages) -> Vec<Nanos> {
+        let alike = self.config.cluster.timing.interval.ns() / 100;
+        let mut ends: Vec<Nanos> =
+            stages.essential.iter().rev().map(|border| border.before).collect();
+        ends.dedup_by(|end, previous| end.abs_diff(*previous) < alike);
+        ends.into_iter().rev().take(STAGES_MAX).collect()
+    }
+
+    /// Moves the fault and the checkpoints of a late step together, so that a window closes `due`
+    /// after the fault. `None` if the steps cover too little of a window for that.
+    fn ahead_of_close(&self, late: Step, due: Nanos, period: Nanos) -> Option<Step> {
+        let interval = self.config.cluster.timing.interval.ns();
+        let later = late.at_ns + period - due % period;
+        let at = self.cycle.start + (later - self.cycle.start) % period;
+        let phase = (late.checkpoint_phase_ns? + at + interval - late.at_ns % interval) % interval;
+        (at <= self.cycle.end).then(|| self.slow_step(at, Some(phase)))
+    }
+
+    /// The time from the fault of a step that has been made to its last late output, ns.
+    fn recovery_time(&self, step: Step) -> Nanos {
+        let run = self.runs.iter().find(|run| run.record.step == Some(step));
+        run.and_then(|run| Quantity::CaughtUp.read(&run.record)).map_or(0, Number::at_least)
+    }
+}
