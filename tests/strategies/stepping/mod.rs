@@ -1,5 +1,6 @@
 //! A stepped fault finds the best, mean and worst case. The values are worked out by hand.
 
+mod points;
 mod random;
 mod stages;
 
