@@ -105,3 +105,39 @@ fn a_consumer_that_keeps_its_weaker_claim_fails() {
     });
     assert_eq!(verdicts, [Status::Held, Status::Broken]);
 }
+
+#[test]
+fn replay_gives_the_claim_the_demand_and_the_expectations_a_verdict_each() {
+    let scratch = Scratch::new("demand-verdicts");
+    let log = format!(
+        "strategies = ['checkpoint-rollback']\n{SMALL}[protection]\ndedup = 'off'\n\
+         [sink]\nreads = 'every-write'\n{LOSS}"
+    );
+    let verdicts = |text: &str, options: &[&str], code: i32| -> Vec<String> {
+        let path = scratch.write("job.toml", text);
+        let ran = aftermath(&[&["replay", &path, "--seed", "0"], options].concat()).exits(code);
+        let starts = ["  claimed: ", "  demanded: ", "  expectations "];
+        let is_verdict = |line: &&str| starts.iter().any(|start| line.starts_with(start));
+        ran.stdout.lines().filter(is_verdict).map(|line| line.trim().to_owned()).collect()
+    };
+    let held = "claimed: at least once; held";
+    let missed = "demanded: exactly once; broken";
+    let unmet = "expectations of the scenario: broken";
+    let exactly = ["--guarantee", "exactly-once"];
+    assert_eq!(verdicts(&log, &[], 0), [held]);
+    assert_eq!(verdicts(&log, &exactly, 1), [held, missed]);
+    let met = verdicts(&log, &["--guarantee", "at-least-once"], 0);
+    assert_eq!(met, [held, "demanded: at least once; held"]);
+
+    let expecting = format!("{log}[expect]\nduplicates = 0\n");
+    assert_eq!(verdicts(&expecting, &[], 1), [held, unmet]);
+    assert_eq!(verdicts(&expecting, &exactly, 1), [held, missed, unmet]);
+
+    // A run that tested nothing has not kept its claim, and has not broken it either.
+    let idle = verdicts(&untested("[expect]\nlost = 1\n"), &[], 1);
+    assert!(!idle[0].ends_with("held") && !idle[0].ends_with("broken"), "{idle:?}");
+
+    let planted =
+        format!("strategies = ['passive-standby']\nplant = 'resend-one-too-late'\n{SMALL}{LOSS}");
+    assert_eq!(verdicts(&planted, &exactly, 1), ["claimed: exactly once; broken", missed]);
+}

@@ -51,7 +51,8 @@ impl Demand {
         let uncounted = uncounted(&guarantee, record);
         let is_shown = is_final && self.missing.is_empty() && uncounted.is_none();
         let met = if missed.is_empty() { is_shown.then_some(true) } else { Some(false) };
-        record.demanded = Some(Demanded { guarantee, met });
+        let claim_status = Some(record.claim_status());
+        record.demanded = Some(Demanded { guarantee, met, claim_status });
         if met == Some(false) {
             let reasons = missed.iter().map(|property| {
                 format!("{}; {demanded} was demanded", shortfall(*property, &record.counts))

@@ -65,6 +65,10 @@ pub struct Demanded {
     pub guarantee: Guarantee,
     /// Whether the run showed that guarantee; `None` if evidence is missing.
     pub met: Option<bool>,
+    /// The verdict on the run's own claim, which the demand does not change. `None` in records of
+    /// earlier releases.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub claim_status: Option<Status>,
 }
 
 /// The verdict on a run or a case.
@@ -634,6 +638,24 @@ impl Record {
         self.demanded
             .filter(|demanded| demanded.met == Some(false))
             .map(|demanded| demanded.guarantee)
+    }
+
+    /// The verdict on the claim alone. A run that kept its claim can still be broken, because it
+    /// missed a demanded guarantee or an expectation.
+    pub fn claim_status(&self) -> Status {
+        if let Some(status) = self.demanded.and_then(|demanded| demanded.claim_status) {
+            status
+        } else if self.is_only_unmet() {
+            Status::Held
+        } else {
+            self.status
+        }
+    }
+
+    /// Whether failed checks are the only reasons why the run did not hold.
+    pub(crate) fn is_only_unmet(&self) -> bool {
+        let unmet = self.checks.iter().filter(|check| !check.held).count();
+        unmet > 0 && unmet == self.reasons.len()
     }
 
     /// Whether this run keeps its case from showing a guarantee, whatever the other runs show.

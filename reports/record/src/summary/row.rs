@@ -436,8 +436,7 @@ impl Row {
         {
             self.inconclusive = record.reasons.first().cloned();
         }
-        let unmet = record.checks.iter().filter(|check| !check.held).count();
-        self.only_unmet += u64::from(unmet > 0 && unmet == record.reasons.len());
+        self.only_unmet += u64::from(record.is_only_unmet());
         self.in_doubt |= record.casts_doubt();
         self.has_unproven |= record.is_unproven();
         self.has_proven |= !record.is_unproven() && record.status != Status::Inconclusive;

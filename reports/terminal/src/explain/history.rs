@@ -1,6 +1,6 @@
 //! Explains a run that is judged by its history.
 
-use super::{Explanation, application, effects, fold_repetitions};
+use super::{Explanation, application, effects, fold_repetitions, verdicts};
 use crate::grid::clean;
 use crate::sequence;
 use aftermath_record::format::history::History;
@@ -75,7 +75,8 @@ pub fn in_full(record: &Record, history: &History) -> String {
         lines.extend(timeline.into_iter().map(|line| (2, line)));
     }
     lines.push((0, String::new()));
-    lines.push((2, format!("claimed: {}; {}", history::claimed(history), status(record, history))));
+    lines.push((2, claim_and_verdict(record, history)));
+    lines.extend(verdicts::beyond_claim(record).into_iter().map(|line| (2, line)));
     lines.extend(record.reasons.iter().flat_map(|why| why.lines()).map(|why| (4, why.to_owned())));
     for anomaly in history.violations().filter(|anomaly| !anomaly.witness.is_empty()) {
         lines.push((4, format!("witness: {}", witness_meaning(history, anomaly))));
@@ -94,6 +95,16 @@ pub fn in_full(record: &Record, history: &History) -> String {
     lines.push((2, end));
     lines.extend(history.repeated.map(|is_same| (2, repeated(is_same).to_owned())));
     lines.iter().map(|(indent, line)| format!("{:indent$}{}\n", "", clean(line))).collect()
+}
+
+/// "claimed: linearizable; broken, as the scenario expects".
+fn claim_and_verdict(record: &Record, history: &History) -> String {
+    let claimed = history::claimed(history);
+    if history.expected_status.is_some() && record.claim_status() == record.status {
+        format!("claimed: {claimed}; {}", status(record, history))
+    } else {
+        verdicts::of_claim(record, &claimed)
+    }
 }
 
 fn status(record: &Record, history: &History) -> String {

@@ -3,6 +3,7 @@
 
 mod application;
 mod history;
+mod verdicts;
 
 use crate::caveats;
 use crate::cells::violated_only_an_invariant;
@@ -152,8 +153,11 @@ pub fn in_full(record: &Record, timeline: &Timeline) -> String {
     for fault in &explanation.faults {
         text += &format!("  {fault}\n");
     }
-    text += &format!("  claimed: {}; {}\n", explanation.claimed, words::status(record.status));
+    text += &format!("  {}\n", verdicts::of_claim(record, &explanation.claimed));
     text += &excuses::of_run(&record.excuses);
+    for line in verdicts::beyond_claim(record) {
+        text += &format!("  {line}\n");
+    }
     text += &caveats::as_text(&caveats::of_run(&record.conditions));
     for sentence in explanation.reasons.iter().chain(&explanation.evidence) {
         text += &format!("    {sentence}\n");

@@ -53,7 +53,11 @@ fn full() -> Vec<Record> {
     record.overhead.saved_bytes_per_s = Some(1);
     record.warnings.push("a warning".into());
     record.excuses.push("failover".into());
-    record.demanded = Some(Demanded { guarantee: record.observed, met: Some(true) });
+    record.demanded = Some(Demanded {
+        guarantee: record.observed,
+        met: Some(true),
+        claim_status: Some(record.status),
+    });
     record.conditions = Conditions {
         pipelined_regions: Some(2),
         skipped_checkpoints: true,
