@@ -8,12 +8,15 @@ use std::collections::BTreeMap;
 /// The most columns of a line.
 const COLUMNS: usize = 80;
 
-/// "  allowed by: failover, redelivery", or nothing.
+/// What stands before the names of the excuses.
+const OPENING: &str = "the claim allows less than exactly once because of:";
+
+/// A line that ends in "because of: failover, redelivery", or nothing.
 pub(crate) fn of_run(names: &[String]) -> String {
     lines(names.iter().cloned())
 }
 
-/// "  allowed by: failover (12 runs), redelivery (1 run)", or nothing.
+/// A line that ends in "because of: failover (12 of 20 runs)", or nothing.
 pub(crate) fn of_runs(rows: &[Row]) -> String {
     lines(with_runs(rows).into_iter())
 }
@@ -21,7 +24,7 @@ pub(crate) fn of_runs(rows: &[Row]) -> String {
 /// The same as one sentence, for the formats that wrap their lines themselves.
 pub(crate) fn sentence(rows: &[Row]) -> Option<String> {
     let entries = with_runs(rows);
-    (!entries.is_empty()).then(|| format!("allowed by: {}", entries.join(", ")))
+    (!entries.is_empty()).then(|| format!("{OPENING} {}", entries.join(", ")))
 }
 
 /// Each excuse with the number of runs in which it applied.
@@ -30,23 +33,25 @@ fn with_runs(rows: &[Row]) -> Vec<String> {
     for (name, runs) in rows.iter().flat_map(|row| &row.excuses) {
         *totals.entry(name.as_str()).or_default() += runs;
     }
-    totals.into_iter().map(|(name, runs)| format!("{name} ({})", plural(runs, "run"))).collect()
+    let all = plural(rows.iter().map(|row| row.runs).sum(), "run");
+    totals.into_iter().map(|(name, runs)| format!("{name} ({runs} of {all})")).collect()
 }
 
 /// Lines break only between entries, so that a name can be searched for.
 fn lines(entries: impl Iterator<Item = String>) -> String {
-    let mut lines: Vec<String> = Vec::new();
-    for entry in entries.map(|entry| clean(&entry)) {
-        let needed = ", ".len() + entry.chars().count() + ",".len();
-        match lines.last_mut() {
-            None => lines.push(format!("  allowed by: {entry}")),
-            Some(line) if line.chars().count() + needed <= COLUMNS => {
-                *line += &format!(", {entry}")
-            }
-            Some(_) => lines.push(format!("    {entry}")),
+    let mut text = String::new();
+    let mut line = format!("  {OPENING}");
+    for (nth, entry) in entries.map(|entry| clean(&entry)).enumerate() {
+        if nth > 0 {
+            line.push(',');
         }
+        if line.chars().count() + " ,".len() + entry.chars().count() > COLUMNS {
+            text += &format!("{line}\n");
+            line = "   ".to_owned();
+        }
+        line += &format!(" {entry}");
     }
-    if lines.is_empty() { String::new() } else { lines.join(",\n") + "\n" }
+    if line.ends_with(OPENING) { String::new() } else { format!("{text}{line}\n") }
 }
 
 #[cfg(test)]

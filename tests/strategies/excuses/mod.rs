@@ -237,6 +237,7 @@ fn a_silent_timeout_is_excused_only_where_an_honest_sink_loses_as_much() {
 
 #[test]
 fn run_and_replay_name_the_excuses_that_applied() {
+    const ALLOWED: &str = "the claim allows less than exactly once because of:";
     let scratch = Scratch::new("excuses");
     let read = |file: &str| std::fs::read_to_string(scratch.at(file)).expect("it was written");
     let records = || read("out/records.jsonl");
@@ -244,13 +245,15 @@ fn run_and_replay_name_the_excuses_that_applied() {
     let path = path(Excuse::TransactionTimeout);
     aftermath(&["run", &path, "--case", "needed", "--out", &scratch.at("out")]).exits(0);
     for report in reports() {
-        assert!(report.contains("allowed by: transaction-timeout (1 run)"), "{report}");
+        let line = format!("{ALLOWED} transaction-timeout (1 of 1 run)");
+        assert!(report.contains(&line), "{report}");
     }
     assert!(records().contains(r#""excuses":["transaction-timeout"]"#));
     let replay = aftermath(&["replay", &path, "--case", "needed", "--seed", "0"]).exits(0);
-    assert!(replay.stdout.contains("\n  allowed by: transaction-timeout\n"), "{}", replay.stdout);
+    let line = format!("\n  {ALLOWED} transaction-timeout\n");
+    assert!(replay.stdout.contains(&line), "{}", replay.stdout);
 
     let path = "scenarios/regressions/transaction-expires-before-its-checkpoint.toml";
     aftermath(&["run", path, "--seeds", "0..1", "--out", &scratch.at("out")]).exits(0);
-    assert!(!reports().concat().contains("allowed by:") && !records().contains("\"excuses\""));
+    assert!(!reports().concat().contains(ALLOWED) && !records().contains("\"excuses\""));
 }
