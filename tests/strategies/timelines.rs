@@ -86,3 +86,45 @@ fn outputs_of_a_transactional_sink_are_late_at_their_commit() {
     assert!(late.committed > late.drawn.iter().map(|(_, arrived)| *arrived).min());
     assert!(printed.contains("new outputs are committed late"), "{printed}");
 }
+
+/// The lines of a replay in which a machine suspects a failure, without their times and subjects.
+fn suspicions(printed: &str) -> Vec<&str> {
+    let lines = printed.lines().filter(|line| line.contains("suspects a failure"));
+    lines.map(|line| line.find("misses ").map_or("no heartbeat", |at| &line[at..])).collect()
+}
+
+#[test]
+fn a_suspicion_follows_as_many_missed_heartbeats_as_the_scenario_sets() {
+    // A coordinator hears other machines meanwhile, and 40 heartbeats are more than the moments of
+    // a timeline.
+    for (strategy, misses) in
+        [("checkpoint-rollback", 5), ("passive-standby", 5), ("checkpoint-rollback", 40)]
+    {
+        let job = format!("{LOSS}timing = {{ heartbeat = '20ms', misses = {misses} }}");
+        let (_, _, printed) = run("misses", strategy, &job);
+        let expected = format!("misses {misses} heartbeats and suspects a failure");
+        assert_eq!(suspicions(&printed), [expected], "{printed}");
+    }
+}
+
+#[test]
+fn machines_that_suspect_each_other_count_their_own_heartbeats() {
+    let fault =
+        "heartbeat-loss = { between = ['count', 'count'], probability = '100%' }, for = '2s'";
+    let job = LOSS.replace(r#"machine-loss = { node = "count" }"#, fault);
+    let (_, _, printed) = run("both", "upstream-backup", &job);
+    assert_eq!(
+        suspicions(&printed),
+        ["misses 3 heartbeats and suspects a failure"; 2],
+        "{printed}"
+    );
+}
+
+#[test]
+fn a_closed_connection_needs_no_missed_heartbeat() {
+    let job = LOSS.replace("machine-loss", "process-crash");
+    for strategy in ["checkpoint-rollback", "passive-standby"] {
+        let (_, _, printed) = run("closed", strategy, &job);
+        assert_eq!(suspicions(&printed), ["no heartbeat"], "{printed}");
+    }
+}

@@ -56,7 +56,7 @@ fn of_moment(timeline: &Timeline, moment: &Moment) -> Option<Event> {
         (What::MissingHeartbeat, _) => return None,
         (What::LastState(_), Some(receiver)) => format!("sends its state to {receiver}"),
         (What::LastState(_), None) => "saves its state".to_owned(),
-        (What::Suspects, _) => match missing_heartbeats(timeline) {
+        (What::Suspects, _) => match missing_heartbeats(timeline, moment.lane) {
             0 => "suspects a failure".to_owned(),
             missing => format!("misses {} and suspects a failure", plural(missing, "heartbeat")),
         },
@@ -72,8 +72,10 @@ fn of_moment(timeline: &Timeline, moment: &Moment) -> Option<Event> {
     Some(Event { at, subject: machine, predicate })
 }
 
-fn missing_heartbeats(timeline: &Timeline) -> u64 {
-    timeline.moments.iter().filter(|moment| moment.what == What::MissingHeartbeat).count() as u64
+/// The heartbeats that one machine missed. Two machines can suspect each other.
+fn missing_heartbeats(timeline: &Timeline, lane: usize) -> u64 {
+    let own = timeline.moments.iter().filter(|moment| moment.lane == lane);
+    own.filter(|moment| moment.what == What::MissingHeartbeat).count() as u64
 }
 
 /// What became of messages that were dropped, or that reached the sink other than normally.

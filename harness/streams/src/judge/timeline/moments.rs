@@ -7,12 +7,14 @@ use crate::world::run::RunLog;
 use aftermath_core::sorting::sort_by_key;
 use aftermath_record::timeline::{Moment, What};
 use aftermath_systems::protocol::{Nanos, NodeId};
+use std::collections::BTreeSet;
 
-/// A story has at most so many moments.
+/// A story has at most so many moments, beside its missing heartbeats.
 const MOMENTS_MAX: usize = 30;
 
 pub fn moments(scene: &Scene, lanes: &[NodeId]) -> Vec<Moment> {
     let mut list = Vec::new();
+    let mut missing = Vec::new();
     for fault in scene.case.faults.iter().filter(|fault| scene.has(fault.hit.at)) {
         let noun = aftermath_core::faults::of(fault.kind).noun;
         let what = What::Fault(noun.strip_prefix("a ").unwrap_or(noun).to_string());
@@ -25,7 +27,7 @@ pub fn moments(scene: &Scene, lanes: &[NodeId]) -> Vec<Moment> {
         let in_recovery = |at: &Nanos| *at > injected.hit.at && scene.has(*at);
         let suspicions = log.marks.iter().filter(|mark| mark.name == "suspected");
         if let Some(at) = suspicions.map(|mark| mark.at).find(in_recovery) {
-            missing_heartbeats(scene, lanes, *node, at, &mut list);
+            missing_heartbeats(scene, lanes, *node, at, &mut missing);
             list.extend(moment(scene, lanes, at, *node, What::Suspects));
         }
         let deposed = log.marks.iter().filter(|mark| mark.name == "deposed");
@@ -54,10 +56,17 @@ pub fn moments(scene: &Scene, lanes: &[NodeId]) -> Vec<Moment> {
         }
     }
     list.extend(state_moment(scene, lanes));
-    // A machine takes over before it asks, also at one instant.
-    sort_by_key(&mut list, |moment| (moment.at, moment.what == What::AsksAgain, moment.lane));
+    sort_by_key(&mut list, order);
     list.truncate(MOMENTS_MAX);
-    list
+    // Reports count the missing heartbeats, so none may be cut off.
+    let mut all = [missing, list].concat();
+    sort_by_key(&mut all, order);
+    all
+}
+
+/// The order of time. A machine takes over before it asks, also at one instant.
+fn order(moment: &Moment) -> (i64, bool, usize) {
+    (moment.at, moment.what == What::AsksAgain, moment.lane)
 }
 
 fn moment(scene: &Scene, lanes: &[NodeId], at: Nanos, node: NodeId, what: What) -> Option<Moment> {
@@ -92,6 +101,7 @@ pub fn last_state<'a>(run: &'a RunLog, fault: &FaultFacts) -> Option<(NodeId, &'
 }
 
 /// The heartbeats that a machine waited for before it suspected their sender at `suspected`.
+/// There are none if it had another reason, such as a closed connection.
 fn missing_heartbeats(
     scene: &Scene,
     lanes: &[NodeId],
@@ -99,11 +109,36 @@ fn missing_heartbeats(
     suspected: Nanos,
     list: &mut Vec<Moment>,
 ) {
+    let Some(last) = start_of_silence(scene, node, suspected) else { return };
     let settings = &scene.run().plan.systems.settings;
-    let heartbeats = scene.arrived(node).iter().filter(|p| p.content == Content::Heartbeat);
-    let last = heartbeats.map(|passage| passage.at).take_while(|at| *at < suspected).last();
-    let every = settings.heartbeat_every.max(1);
-    let due = last.into_iter().flat_map(|last| (1..).map(move |nth| last + nth * every));
-    let missing = due.take_while(|at| *at <= suspected).take(settings.heartbeat_misses as usize);
-    list.extend(missing.filter_map(|at| moment(scene, lanes, at, node, What::MissingHeartbeat)));
+    for nth in 1..=settings.heartbeat_misses {
+        let due = last + nth * settings.heartbeat_every;
+        list.extend(moment(scene, lanes, due, node, What::MissingHeartbeat));
+    }
+}
+
+/// When `node` last heard from a machine whose timeout ran out at `suspected`. A coordinator also
+/// hears healthy machines, and an earlier failure can have silenced another for longer.
+fn start_of_silence(scene: &Scene, node: NodeId, suspected: Nanos) -> Option<Nanos> {
+    let systems = &scene.run().plan.systems;
+    let timeout = systems.settings.suspect_after();
+    let mut heard_later = BTreeSet::new();
+    let arrived = scene.arrived(node).iter().rev();
+    for passage in arrived.filter(|passage| passage.at < suspected && !passage.lost) {
+        let silence = suspected - passage.at;
+        if silence >= timeout + systems.settings.heartbeat_every {
+            break;
+        }
+        let is_heartbeat = passage.content == Content::Heartbeat;
+        // A restarted standby begins to wait when its primary welcomes it.
+        let is_of_peer = systems.node(passage.from).instance == systems.node(node).instance;
+        let is_last = (is_heartbeat || is_of_peer) && !heard_later.contains(&passage.from);
+        if is_last && silence >= timeout {
+            return Some(passage.at);
+        }
+        if is_heartbeat {
+            heard_later.insert(passage.from);
+        }
+    }
+    None
 }
