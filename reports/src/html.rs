@@ -326,8 +326,8 @@ const COSTS: [(Quantity, &str); 6] = [
     (Quantity::Saves, "Saves"),
     (Quantity::SavedBytes, "Bytes saved"),
     (Quantity::Cpu, "CPU time"),
-    (Quantity::LagMean, "Mean lag"),
-    (Quantity::LagP99, "P99 lag"),
+    (Quantity::LagMean, "Mean latency"),
+    (Quantity::LagP99, "P99 latency"),
 ];
 
 fn costs(row: &Row, causes: &[&str]) -> Vec<Field> {

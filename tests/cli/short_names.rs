@@ -2,6 +2,7 @@
 
 use crate::support::{SMALL, Scratch, aftermath, parse};
 use aftermath_harness::search::Until;
+use aftermath_record::measure::bare_share_warning;
 use aftermath_scenario::config::Quantity;
 
 #[test]
@@ -16,6 +17,9 @@ fn an_expectation_with_a_short_name_is_that_of_its_quantity() {
         ("storage = { max = '1kB' }", "overhead.saved_bytes = { max = 1000 }"),
         ("max.memory = { max = 7 }", "max.overhead.retained_max = { max = 7 }"),
         ("latency.max = '9ms'", "overhead.lag_p99.max = '9ms'"),
+        ("mean_latency.max = '9ms'", "overhead.lag_mean.max = '9ms'"),
+        ("overhead = { max = '10%' }", "overhead.bytes_per_hop_ppm = { max = 100000 }"),
+        ("overhead_per_s = { max = '1kB' }", "overhead.bytes_per_s = { max = 1000 }"),
     ] {
         assert_eq!(expect(short).bounds().count(), 1, "{short}");
         assert_eq!(expect(short), expect(full));
@@ -45,4 +49,14 @@ fn a_search_reads_short_names_in_the_unit_of_its_scenario() {
     assert_eq!(quantity("network > 10%", false), Some(Quantity::BytesPerHopPpm));
     assert_eq!(quantity("network > 2000", true), Some(Quantity::BytesPerWrite));
     assert_eq!(quantity("network > 10%", true), None);
+}
+
+#[test]
+fn only_a_share_without_its_percent_sign_gets_a_warning() {
+    for limit in ["network < 10", "overhead < 10", "overhead.mean <= 10"] {
+        assert!(bare_share_warning(limit).is_some(), "{limit}");
+    }
+    for limit in ["overhead < 10%", "overhead.saves < 10", "overhead.saves.mean < 10"] {
+        assert_eq!(bare_share_warning(limit), None);
+    }
 }

@@ -20,8 +20,8 @@ const OF_OUTPUTS: &[Column] = &[
     column(Quantity::NormalAgain, "recovery time", Shown::Always),
     column(cost::TRAFFIC.quantity, cost::TRAFFIC.title, Shown::IfCost),
     column(cost::CPU.quantity, cost::CPU.title, Shown::IfCost),
-    column(Quantity::OverheadBytesPerS, "network", Shown::IfSized),
-    column(Quantity::SavedBytesPerS, "storage", Shown::IfSized),
+    column(Quantity::OverheadBytesPerS, "overhead per s", Shown::IfSized),
+    column(Quantity::SavedBytesPerS, "storage per s", Shown::IfSized),
     column(Quantity::Machines, "machines", Shown::IfSized),
     column(Quantity::PeakSourceLag, "peak source lag", Shown::IfSized),
     column(Quantity::PeakSourceBacklog, "peak backlog", Shown::IfSized),
@@ -116,6 +116,7 @@ mod tests {
     use crate::sample;
     use aftermath_record::format::record::Record;
     use aftermath_record::summary::Report;
+    use aftermath_record::summary::measure::Measure;
 
     #[test]
     fn every_column_is_a_quantity_that_its_rows_can_have() {
@@ -124,6 +125,17 @@ mod tests {
         }
         for Column { quantity, .. } in OF_HISTORIES {
             assert!(quantity.fits_histories(), "{quantity:?}");
+        }
+    }
+
+    #[test]
+    fn no_heading_is_the_name_of_another_quantity() {
+        for (columns, has_history) in [(OF_OUTPUTS, false), (OF_HISTORIES, true)] {
+            for column in columns {
+                if let Some(measure) = Measure::named(&column.title.replace(' ', "_")) {
+                    assert_eq!(measure.quantity(has_history), column.quantity, "{}", column.title);
+                }
+            }
         }
     }
 

@@ -19,13 +19,21 @@ const fn short(name: &'static str, of_streams: Quantity, of_histories: Quantity)
     ShortName { name, of_streams, of_histories }
 }
 
-pub const SHORT_NAMES: [ShortName; 6] = [
+/// From `overhead` on, the names are the headings of columns, with underscores for their spaces.
+pub const SHORT_NAMES: [ShortName; 13] = [
     short("recovery", Quantity::NormalAgain, Quantity::NormalAgain),
     short("downtime", Quantity::Stopped, Quantity::Stopped),
     short("network", Quantity::BytesPerHopPpm, Quantity::BytesPerWrite),
     short("storage", Quantity::SavedBytes, Quantity::SavedBytes),
     short("memory", Quantity::RetainedMax, Quantity::RetainedMax),
     short("latency", Quantity::LagP99, Quantity::LatencyP99),
+    short("overhead", Quantity::BytesPerHopPpm, Quantity::BytesPerWrite),
+    short("overhead_per_s", Quantity::OverheadBytesPerS, Quantity::OverheadBytesPerS),
+    short("storage_per_s", Quantity::SavedBytesPerS, Quantity::SavedBytesPerS),
+    short("mean_latency", Quantity::LagMean, Quantity::LagMean),
+    short("runs_again", Quantity::RunningAgain, Quantity::RunningAgain),
+    short("peak_source_lag", Quantity::PeakSourceLag, Quantity::PeakSourceLag),
+    short("machines", Quantity::Machines, Quantity::Machines),
 ];
 
 /// A quantity, by its own name or by a short one.
@@ -180,7 +188,11 @@ impl Extent {
 pub fn bare_share_warning(limit: &str) -> Option<String> {
     let (name, number) = limit.split_at(limit.find(['<', '>', '='])?);
     let ppm: u64 = number.trim_start_matches(['<', '>', '=']).trim().parse().ok()?;
-    (name.trim().split('.').next() == Some("network") && ppm > 0).then(|| {
+    // `overhead.mean` is a mean over runs, whereas `overhead.saves` is a quantity of its own.
+    let name = name.trim();
+    let short = name.rsplit_once('.').map_or(name, |(short, _)| short);
+    let is_share = matches!(short, "network" | "overhead") && Quantity::named(name).is_none();
+    (is_share && ppm > 0).then(|| {
         let share = ppm as f64 / 1e4;
         format!("warning: in \"{limit}\", {ppm} means {ppm} ppm, or {share} %; write {ppm}% for percent\n")
     })

@@ -35,9 +35,9 @@ const TIMES: [(Quantity, &str); 3] = [
 const COSTS: [(Quantity, &str); 5] = [
     (Quantity::PeakSourceLag, "peak\nsource\u{a0}lag"),
     (Quantity::BytesPerHopPpm, "overhead"),
-    (Quantity::OverheadBytesPerS, "overhead"),
+    (Quantity::OverheadBytesPerS, "overhead\nper\u{a0}s"),
     (Quantity::Machines, "machines"),
-    (Quantity::LagMean, "latency"),
+    (Quantity::LagMean, "mean\nlatency"),
 ];
 
 /// A space at which no line breaks.
@@ -223,6 +223,21 @@ impl Column {
         match self.statistic {
             Statistic::Mean => *self,
             _ => Column { statistic: Statistic::Worst, ..*self },
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use aftermath_record::summary::measure::Measure;
+
+    #[test]
+    fn the_heading_of_each_column_names_its_quantity_in_a_limit() {
+        for (quantity, title) in COUNTS.into_iter().chain(TIMES).chain(COSTS) {
+            let name = title.replace(char::is_whitespace, "_");
+            let named = Measure::named(&name).map(|measure| measure.quantity(false));
+            assert_eq!(named, Some(quantity), "{name}");
         }
     }
 }
