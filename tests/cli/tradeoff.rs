@@ -168,6 +168,24 @@ fn pick_names_the_nearest_miss() {
 }
 
 #[test]
+fn pick_names_the_guarantee_that_it_requires() {
+    let scratch = Scratch::new("required");
+    let log = small(&format!("[protection]\ndedup = 'off'\n[sink]\nreads = 'every-write'\n{LOSS}"));
+    let printed = pick(&scratch, &log, &["--strategy", "passive-standby"]).exits(1).unwrapped();
+    for part in [
+        "Every run must show exactly once, the default of --guarantee.",
+        "at least once, but exactly once is required",
+    ] {
+        assert!(printed.contains(part), "{printed}");
+    }
+    let named = ["--strategy", "amnesia", "--guarantee", "at-least-once"];
+    let printed = pick(&scratch, &log, &named).exits(1).unwrapped();
+    for part in ["Every run must show at least once.", ", but at least once is required"] {
+        assert!(printed.contains(part), "{printed}");
+    }
+}
+
+#[test]
 fn pick_is_inconclusive_without_a_fault_or_a_measurement() {
     let unmeasured =
         ["--least", "overhead.messages_per_checkpoint", "--strategy", "upstream-backup"];

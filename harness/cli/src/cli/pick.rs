@@ -216,7 +216,8 @@ fn table(ranking: &Ranking, requirements: &Requirements) -> String {
     let lines: Vec<_> = ranking.candidates.iter().map(line).collect();
     let key = if ranking.pick().is_some() { "; → marks the pick" } else { "" };
     let table = grid::layout(&columns, &lines, 0, screen());
-    format!("Numbers are those of the worst run{key}.\n{table}")
+    let required = requirements.guarantee_sentence().map(|sentence| sentence + "\n");
+    format!("{}Numbers are those of the worst run{key}.\n{table}", required.unwrap_or_default())
 }
 
 fn result(candidate: &Candidate, is_pick: bool) -> String {

@@ -9,11 +9,14 @@ use aftermath_record::quantity::{Number, Quantity};
 use aftermath_record::reading::Reading;
 use aftermath_record::record::{Record, Status};
 use aftermath_record::summary::{Report, Row, noise};
+use aftermath_record::words;
 use aftermath_runner::explore::campaign::Block;
 
 pub struct Requirements {
     /// `None`: whatever the workload of a history claims.
     pub guarantee: Option<Claims>,
+    /// Whether the user named no guarantee.
+    is_default_guarantee: bool,
     pub limits: Vec<(Quantity, Budget)>,
     /// The cost to minimise.
     pub least: Quantity,
@@ -68,8 +71,9 @@ impl Requirements {
                 "--least {name}: more is better here; name a cost, and write --require '{name} >= N'"
             ));
         }
+        let is_default_guarantee = guarantee.is_none();
         let guarantee = guarantee.or((!has_history).then_some(Claims::ExactlyOnce));
-        Ok(Requirements { guarantee, limits, least })
+        Ok(Requirements { guarantee, is_default_guarantee, limits, least })
     }
 
     /// The requirements as they apply to an application, in which `network` means bytes per input.
@@ -137,7 +141,7 @@ impl Requirements {
                 let why = row.inconclusive.as_deref().unwrap_or("evidence is missing");
                 return Fit::Undecided(format!("inconclusive: {why}"));
             }
-            Err(Objection::NoGuarantee) => miss.reasons.push(row.observed_words()),
+            Err(Objection::NoGuarantee) => miss.reasons.push(self.too_weak(&row.observed_words())),
             Err(objection) => return Fit::Excluded(objection.words().to_owned()),
             Ok(_) if report.verdict_of(row) == Status::Broken => {
                 miss.reasons.push(broken(report, row));
@@ -148,7 +152,7 @@ impl Requirements {
             Ok(observed) => {
                 let mut forbidden = self.forbidden().iter().copied();
                 if forbidden.clone().any(|quantity| row[quantity].above_zero > 0) {
-                    miss.reasons.push(observed.words().to_owned());
+                    miss.reasons.push(self.too_weak(observed.words()));
                 }
                 undecided = forbidden.find(|quantity| row[*quantity].n < row.runs).map(unmeasured);
             }
@@ -207,6 +211,23 @@ impl Requirements {
             undecided.map_or(Fit::Meets, Fit::Undecided)
         } else {
             Fit::Misses(miss)
+        }
+    }
+
+    /// The sentence that names the required guarantee; `None` if each workload has its own.
+    pub fn guarantee_sentence(&self) -> Option<String> {
+        let required = words::guarantee(&self.guarantee?.guarantee());
+        let source = if self.is_default_guarantee { ", the default of --guarantee" } else { "" };
+        Some(format!("Every run must show {required}{source}."))
+    }
+
+    /// The reason why an `observed` guarantee is not enough.
+    fn too_weak(&self, observed: &str) -> String {
+        match self.guarantee {
+            Some(required) => {
+                format!("{observed}, but {} is required", words::guarantee(&required.guarantee()))
+            }
+            None => observed.to_owned(),
         }
     }
 
