@@ -116,8 +116,10 @@ fn draw_gauge(scene: &mut Scene, (x, top): (i32, i32), gauge: &Gauge) -> i32 {
     }
     let mut y = top + 39;
     for detail in &gauge.details {
-        y += 15;
-        scene.text((x, y), &font::shorten(detail, SMALL, GAUGE - 6), SMALL, SOFT, Anchor::Start);
+        for line in lines(Weight::Regular, detail, SMALL, GAUGE - 16, 3) {
+            y += 15;
+            scene.text((x, y), &line, SMALL, SOFT, Anchor::Start);
+        }
     }
     y + 9
 }

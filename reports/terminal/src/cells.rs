@@ -55,9 +55,18 @@ pub fn statuses(row: &Row) -> String {
     runs.chain(checks).collect::<Vec<_>>().join(", ")
 }
 
-/// "25 % of outputs"; `None` if no output was late or is missing.
+/// From this share of affected outputs on, an outage counts as complete, ppm.
+const NEARLY_ALL_PPM: f64 = 950_000.0;
+
+/// "affects 25 % of outputs due meanwhile"; `None` if the outage is complete, which is what downtime
+/// means without a remark.
+pub(crate) fn partial_outage(ppm: f64) -> Option<String> {
+    (ppm < NEARLY_ALL_PPM).then(|| format!("affects {}", of_outputs(ppm)))
+}
+
+/// The same for a row; also `None` if no output was late or is missing.
 pub fn affected(row: &Row) -> Option<String> {
-    row[Quantity::Affected].mean().map(of_outputs)
+    partial_outage(row[Quantity::Affected].mean()?)
 }
 
 /// The latencies of rows that stand in one line.

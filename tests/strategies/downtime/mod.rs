@@ -101,7 +101,7 @@ fn every_report_shows_the_share_of_outputs_beside_the_downtime() {
     let read = |file: &str| std::fs::read_to_string(scratch.at(file)).expect("it was written");
     let has = |text: String, part: String| text.replace('\u{a0}', " ").contains(&part);
     assert!(has(ran.stdout, format!("{share} of outputs")));
-    assert!(has(read("out/report.html"), format!("{share} of outputs")));
+    assert!(has(read("out/report.html"), format!("affects {share} of outputs due meanwhile")));
     assert!(has(read("out/summary.md"), format!(" s | {share} |")));
 }
 

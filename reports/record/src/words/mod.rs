@@ -219,9 +219,10 @@ pub fn share(ppm: f64) -> String {
     format!("{} %", grouped(&decimals(percent, most)))
 }
 
-/// The share of outputs that a fault affected: "25 % of outputs".
+/// The share that a fault affected of the outputs that were due during its recovery: "25 % of
+/// outputs due meanwhile".
 pub fn of_outputs(ppm: f64) -> String {
-    format!("{} of outputs", share(ppm))
+    format!("{} of outputs due meanwhile", share(ppm))
 }
 
 /// "a, b and c"; "a, at times, and b" if a part has a comma of its own.

@@ -6,7 +6,7 @@ mod history;
 mod verdicts;
 
 use crate::caveats;
-use crate::cells::violated_only_an_invariant;
+use crate::cells::{partial_outage, violated_only_an_invariant};
 use crate::excuses;
 use crate::grid::clean;
 use crate::steps;
@@ -174,11 +174,12 @@ pub fn in_full(record: &Record, timeline: &Timeline) -> String {
     text + &format!("  {end}\n")
 }
 
-/// "downtime 300 ms (25 % of outputs), recovery time 400 ms".
+/// "downtime 300 ms (affects 25 % of outputs due meanwhile), recovery time 400 ms".
 fn downtime_and_recovery(record: &Record, timeline: &Timeline) -> String {
     let downtime = time(record.stopped_ns().unwrap_or_default() as f64);
     let bound = if record.downtime().ns().is_none() { "> " } else { "" };
-    let share = record.affected_ppm().map(|ppm| format!(" ({})", words::of_outputs(ppm as f64)));
+    let share = record.affected_ppm().and_then(|ppm| partial_outage(ppm as f64));
+    let share = share.map(|share| format!(" ({share})"));
     let recovery = match record.recovery_time() {
         _ if timeline.stays_wrong => "never recovered: values stay wrong".to_owned(),
         Time::Ns(ns) => format!("recovery time {}", time(ns as f64)),

@@ -4,16 +4,16 @@
 use super::dataflow;
 use super::text::{LINES_MAX, left_out, paragraph, subtitle, write};
 use crate::fields::{Field, Role, Table};
-use crate::grid::{Cell, DIM};
+use crate::grid::{Cell, DIM, wrap};
 use crate::screen::Screen;
 use crate::{caveats, cells, excuses};
 use aftermath_record::format::quantity::Quantity;
 use aftermath_record::summary::overview::{Line, Overview};
 use aftermath_record::summary::{Report, Row, cost};
-use aftermath_record::words::{distinct, of_outputs, shown_case, title};
+use aftermath_record::words::{distinct, shown_case, title};
 
-/// From this share of affected outputs on, an outage counts as complete, ppm.
-const NEARLY_ALL_PPM: f64 = 950_000.0;
+/// The width of the lines below a downtime, which keeps the table narrow.
+const DETAIL_WIDTH: usize = 15;
 
 /// The dataflow, the table and the notes of one scenario.
 pub(super) fn results(report: &Report, rows: &[Row], screen: Screen) -> String {
@@ -85,10 +85,11 @@ fn costs(line: &Line, rows: &[Row]) -> Vec<Field> {
     let stopped = line.row_with(Quantity::Stopped).unwrap_or(first);
     let mut downtime =
         Field::number(title(Quantity::Stopped), cells::cell(stopped, Quantity::Stopped));
-    // A second line keeps the table narrow. It is left out if nearly all outputs were affected.
-    let share = stopped[Quantity::Affected].mean().filter(|ppm| *ppm < NEARLY_ALL_PPM);
-    let share = share.map(|ppm| of_outputs(ppm).replace(' ', "\u{a0}"));
-    downtime.lines.extend(share.map(|text| Cell { text, style: DIM }));
+    if let Some(share) = cells::affected(stopped) {
+        for line in wrap(&share.replace(" %", "\u{a0}%"), DETAIL_WIDTH) {
+            downtime.lines.push(Cell { text: line.replace(' ', "\u{a0}"), style: DIM });
+        }
+    }
     vec![
         downtime,
         Field::number(title(Quantity::NormalAgain), cells::cell(stopped, Quantity::NormalAgain)),

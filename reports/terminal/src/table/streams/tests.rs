@@ -166,3 +166,16 @@ fn the_headline_of_rows_with_one_outcome_says_how_they_differ() {
     );
     assert_eq!(second.unwrap(), "Both cases delivered every output exactly once.");
 }
+
+#[test]
+fn only_a_partial_outage_has_its_share_below_the_downtime() {
+    let below_downtime = |affected| {
+        let mut record = crashed("c", "a", 0);
+        let time = Time::Ns(300_000_000);
+        record.faults[0].recovery.as_mut().unwrap().disruption =
+            Some(Disruption { downtime: time, recovery_time: time, affected, due: 8 });
+        cells::affected(&Report::of(&[record], &[]).rows[0])
+    };
+    assert_eq!(below_downtime(2).as_deref(), Some("affects 25 % of outputs due meanwhile"));
+    assert_eq!(below_downtime(8), None);
+}
