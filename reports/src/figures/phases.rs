@@ -100,6 +100,9 @@ fn explanation(bars: &[Bar], left_out: usize) -> String {
     if bars.iter().any(|bar| bar.row.commits()) {
         text += " A transactional sink shows it only at a commit.";
     }
+    if bars.iter().any(|bar| cells::stays_wrong(bar.row)) {
+        text += " A job whose values stay wrong never recovers, although its bar ends.";
+    }
     if bars.iter().any(|bar| bar.row.recovered_again > 0) {
         text += " Of several faults, the last is shown.";
     }
@@ -143,10 +146,12 @@ fn draw(scene: &mut Scene, bar: &Bar, scale: &Scale, bottom: i32) {
         }
     }
     let bound = if bar.phases.is_unfinished { "> " } else { "" };
-    let total = format!("{bound}{}", time(elapsed));
+    let stays_wrong = cells::stays_wrong(bar.row);
+    let total =
+        if stays_wrong { cells::NEVER.to_owned() } else { format!("{bound}{}", time(elapsed)) };
     let x = scale.x(elapsed) + 8;
     scene.bold((x, bottom - 7), &total, TEXT, INK, Anchor::Start);
-    if cells::stays_wrong(bar.row) {
+    if stays_wrong {
         let x = x + font::width_in(font::Weight::Bold, &total, TEXT) + 6;
         scene.text((x, bottom - 7), "values stay wrong", SMALL, style::VIOLET, Anchor::Start);
     }

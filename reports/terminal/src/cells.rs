@@ -76,7 +76,7 @@ pub fn latency(line: &[&Row]) -> String {
     all.join(" / ")
 }
 
-/// The recovery time of a row that lost outputs, and whose values stay wrong.
+/// The recovery time of a row whose values stay wrong.
 pub const NEVER: &str = "never";
 
 /// Whether the values of a row stay wrong. Only the judge of strategies knows that; the judge of
@@ -85,21 +85,22 @@ pub fn stays_wrong(row: &Row) -> bool {
     row.observed.value == ValueClass::Diverges && !row.is_of_service()
 }
 
-/// Whether a row lost nothing and has values that stay wrong, as a count does that has seen inputs
-/// twice. Its time to catch up and its wrong values are two facts, and "never" would hide the first.
-fn catches_up_wrong(row: &Row) -> bool {
-    stays_wrong(row) && row[Quantity::Lost].total == 0
-}
-
-/// The quantity whose numbers a row shows in the column of `quantity`.
-fn shown(row: &Row, quantity: Quantity) -> Quantity {
-    let is_replaced = quantity == Quantity::NormalAgain && catches_up_wrong(row);
-    if is_replaced { Quantity::CaughtUp } else { quantity }
+/// "caught up after 400 ms", for a row that lost nothing and whose values stay wrong, as a count's
+/// do that has seen inputs twice. It never recovers, which must not hide how soon it is on time.
+pub(crate) fn caught_up_wrong(row: &Row) -> Option<String> {
+    let quantity = Quantity::CaughtUp;
+    if !stays_wrong(row) || row[Quantity::Lost].total > 0 || row[quantity].n == 0 {
+        return None;
+    }
+    let mut text = format!("caught up after {}", cell(row, quantity));
+    if worst(row, quantity).is_some() {
+        text += &format!(" ({})", range(row, quantity));
+    }
+    Some(text)
 }
 
 /// The best, mean and worst value behind a cell; `None` if the cell has no mean.
 pub fn extent(row: &Row, quantity: Quantity) -> Option<Extent> {
-    let quantity = shown(row, quantity);
     let spread = &row[quantity];
     let has_mean = spread.n > 0 || !spread.is_incomplete();
     let mut extent = Extent::of(row, quantity)?;
@@ -126,7 +127,7 @@ pub fn value(quantity: Quantity, number: f64) -> String {
 }
 
 /// A number of a row as a cell of a table: the mean over its runs. A star says that some runs ended
-/// before the time was known; they are left out. `≠` says that values stay wrong after that time.
+/// before the time was known; they are left out.
 ///
 /// A row with histories has other rules: see [`history_summary::cell`].
 pub fn cell(row: &Row, quantity: Quantity) -> String {
@@ -137,9 +138,6 @@ pub fn cell(row: &Row, quantity: Quantity) -> String {
     if row.is_unproven() && spread.total == 0 && spread.beyond == 0 {
         // A zero would read as a result.
         return "-".to_owned();
-    }
-    if quantity == Quantity::NormalAgain && catches_up_wrong(row) {
-        return format!("{} ≠", cell(row, Quantity::CaughtUp));
     }
     if quantity == Quantity::NormalAgain && stays_wrong(row) {
         return NEVER.to_owned();
@@ -291,9 +289,8 @@ pub fn notes(row: &Row) -> Vec<String> {
     }
     let mut notes = Vec::new();
     notes.extend(still_late(row));
-    if catches_up_wrong(row) && row[Quantity::CaughtUp].n > 0 {
-        let after = cell(row, Quantity::CaughtUp);
-        notes.push(format!("caught up after {after}, but values stay wrong (≠)"));
+    if let Some(caught_up) = caught_up_wrong(row) {
+        notes.push(format!("{caught_up}, but values stay wrong"));
     }
     if row.untimed > 0 {
         let runs = plural(row.runs, "run");
@@ -432,7 +429,7 @@ mod tests {
         let recovery = |record: &Record| {
             cell(&Report::of(std::slice::from_ref(record), &[]).rows[0], Quantity::NormalAgain)
         };
-        assert_eq!(recovery(&record), "400 ms ≠");
+        assert_eq!(recovery(&record), NEVER);
         record.counts.lost = 1;
         assert_eq!(recovery(&record), NEVER);
         record.run.world = aftermath_record::format::record::SERVICE.to_owned();

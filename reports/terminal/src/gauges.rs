@@ -36,6 +36,7 @@ pub fn of(line: &Line, overview: &Overview, rows: &[Row]) -> [Gauge; 3] {
     let mut recovery = gauge(row, Quantity::NormalAgain, longest);
     if cells::stays_wrong(row) {
         recovery.details.push("values stay wrong".to_owned());
+        recovery.details.extend(cells::caught_up_wrong(row));
     }
     if is_sized && cells::extent(row, Quantity::PeakSourceLag).is_some() {
         recovery.details.push(format!("source lag {}", cells::cell(row, Quantity::PeakSourceLag)));

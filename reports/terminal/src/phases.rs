@@ -43,7 +43,10 @@ impl Phases {
             let share = row[phase].n.min(failovers) as f64 / failovers as f64;
             row[phase].mean().unwrap_or(0.0) * share
         });
-        let recovery = cells::extent(row, Quantity::NormalAgain);
+        // A job whose values stay wrong never recovers, but may have a backlog to catch up with.
+        let has_caught_up = cells::caught_up_wrong(row).is_some();
+        let end = if has_caught_up { Quantity::CaughtUp } else { Quantity::NormalAgain };
+        let recovery = cells::extent(row, end);
         let mut is_joined = false;
         let is_unfinished = row[Quantity::CaughtUp].is_incomplete();
         // With several faults, the phases are of the last one and the recovery time of the longest.

@@ -137,9 +137,9 @@ fn catching_up_and_wrong_values_are_two_facts() {
     assert_has(
         &[record],
         &[
-            "a 0 5 9 310 ms 400 ms ≠ 0 %",
+            "a 0 5 9 310 ms never 0 %",
             "At least once, and values stay wrong.",
-            "* caught up after 400 ms, but values stay wrong (≠)",
+            "* caught up after 400 ms, but values stay wrong",
         ],
     );
 }
