@@ -7,7 +7,7 @@ mod swept;
 mod systems;
 mod text;
 
-use crate::sections::{Kind, only_histories, sections};
+use crate::sections::{Kind, sections};
 use aftermath_record::record::{Record, Status};
 use aftermath_record::setting::Setting;
 use aftermath_record::summary::{BROKEN_MAX, Report, Row, by_scenario};
@@ -19,6 +19,7 @@ use aftermath_terminal::headline;
 use aftermath_terminal::history_summary::{self, is_broken_as_expected};
 use aftermath_terminal::systems::{Systems, scenario_title};
 use aftermath_terminal::timed_crashes;
+use std::collections::BTreeSet;
 pub(crate) use text::{escaped, write};
 use text::{fenced, item};
 
@@ -150,15 +151,29 @@ fn headline(report: &Report) -> String {
     let said: Vec<String> = counted.chain(missing).collect();
     let tested_little = report.rows.iter().any(timed_crashes::tested_little);
     let but = if tested_little { ", but crashes tested few of the program's steps" } else { "" };
-    format!("{} of {}: {}{but}", plural(report.runs, "run"), strategies(report), said.join(", "))
+    format!(
+        "{} of {}: {}{but}",
+        plural(report.runs, "run"),
+        configurations(&report.rows),
+        said.join(", ")
+    )
 }
 
-/// "3 cases and strategies": rows of the tables.
-fn strategies(report: &Report) -> String {
-    match report.rows.len() {
-        n if only_histories(&report.rows) => plural(n as u64, "case"),
-        1 => "1 case and strategy".to_owned(),
-        n => format!("{n} cases and strategies"),
+/// The rows of the tables: "2 cases", "5 strategies", "10 configurations (2 cases, 5 strategies)".
+fn configurations(rows: &[Row]) -> String {
+    let cases: BTreeSet<_> = rows.iter().map(|row| (&row.scenario, &row.case)).collect();
+    let in_cases = plural(cases.len() as u64, "case");
+    if cases.len() == rows.len() {
+        return in_cases;
+    }
+    let labels: BTreeSet<String> = rows.iter().map(Row::label).collect();
+    let is_of_services = rows.iter().all(Row::is_of_service);
+    let noun = if is_of_services { "variants" } else { "strategies" };
+    let in_labels = format!("{} {noun}", labels.len());
+    if cases.len() == 1 {
+        in_labels
+    } else {
+        format!("{} configurations ({in_cases}, {in_labels})", rows.len())
     }
 }
 
@@ -329,5 +344,22 @@ mod tests {
     #[test]
     fn no_runs_are_said_to_be_none() {
         assert_eq!(render(&Report::of(&[], &[])), "## aftermath: no runs\n");
+    }
+
+    #[test]
+    fn the_first_line_counts_cases_and_strategies_apart() {
+        let first_line = |cases: &[&str], strategies: &[&str]| {
+            let mut records = Vec::new();
+            for case in cases {
+                records.extend(strategies.iter().map(|name| sample::record("s", case, name, 1)));
+            }
+            headline(&Report::of(&records, &[]))
+        };
+        assert_eq!(first_line(&["a"], &["x"]), "1 run of 1 case: 1 held");
+        assert_eq!(first_line(&["a", "b"], &["x"]), "2 runs of 2 cases: 2 held");
+        assert_eq!(
+            first_line(&["a", "b"], &["x", "y", "z"]),
+            "6 runs of 6 configurations (2 cases, 3 strategies): 6 held"
+        );
     }
 }
