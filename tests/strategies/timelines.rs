@@ -3,6 +3,7 @@
 use crate::support::{Scratch, aftermath, json_lines, records_in, text_of};
 use aftermath_record::record::Record;
 use aftermath_record::timeline::{Fate, Timeline, TracedRun, What};
+use aftermath_terminal::phases::{self, PHASES};
 
 /// The checkpoint store is slow for 100 s, and transactions time out before their commit.
 const SLOW_STORE: &str = r#"
@@ -70,6 +71,9 @@ fn only_a_strategy_that_replays_asks_for_inputs_and_recomputes() {
         assert_eq!(printed.contains("to resend"), replays, "{printed}");
         let recomputes = timeline.phases.iter().any(|phase| phase.name == "recomputing");
         assert_eq!(recomputes, replays, "{strategy}");
+        for shown in timeline.phases.iter().map(phases::name) {
+            assert!(PHASES.iter().any(|(_, name)| shown.starts_with(name)), "no bar has {shown}");
+        }
         assert_eq!(timeline.stays_wrong, strategy == "amnesia");
         assert_eq!(printed.contains("never recovered"), strategy == "amnesia", "{printed}");
     }

@@ -6,6 +6,7 @@
 
 use crate::cells;
 use aftermath_record::format::quantity::Quantity;
+use aftermath_record::format::timeline::Phase;
 use aftermath_record::summary::Row;
 use aftermath_record::summary::measure::Certainty;
 
@@ -18,6 +19,22 @@ pub const PHASES: [(Quantity, &str); 6] = [
     (Quantity::Replay, "replay"),
     (Quantity::CatchUp, "catch up"),
 ];
+
+/// The name among [`PHASES`] of a phase of one run, which stored timelines call otherwise.
+pub fn name(phase: &Phase) -> &str {
+    let [down, detect, redirect, restore, replay, catch_up] = PHASES.map(|(_, name)| name);
+    match phase.name.as_str() {
+        "down" => down,
+        "detecting" => detect,
+        "redirecting" => redirect,
+        "restoring" => restore,
+        "recomputing" => replay,
+        // The same phase, under a strategy that requests no inputs again.
+        "resuming" => "replay (no inputs)",
+        "catching up" => catch_up,
+        other => other,
+    }
+}
 
 /// The mean phases of the runs of one row.
 #[derive(Clone, Copy, PartialEq, Debug)]

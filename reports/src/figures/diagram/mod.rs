@@ -182,7 +182,7 @@ impl Diagram<'_> {
             self.scene.rect(Rect(left, 29, (right - 1).max(left + 1), 36), colour);
             let took = time((phase.until - from) as f64 * 1e3);
             let bold = width_in(Weight::Bold, &took, TEXT) + 5;
-            let words = &phase.name;
+            let words = aftermath_terminal::phases::name(phase);
             let width = bold + width_in(Weight::Regular, words, TEXT);
             // In the first of three lines that has room, and not beyond the edge.
             let left = left.min(WIDTH - width - 2);
