@@ -37,6 +37,8 @@ use minijinja::{Environment, context};
 /// The room for the dataflow beside the headline, and the width of the text on a phone, pixels.
 const SKETCH: (i32, i32) = (620, 150);
 const PHONE_WIDTH: i32 = 358;
+/// The most numbers that fit beside the outcome and the guarantee of a row, at 1,280 pixels.
+const NUMBERS_MAX: usize = 8;
 
 /// The whole report as one HTML page.
 ///
@@ -124,8 +126,11 @@ fn scenario(rows: &[Row], report: &Report) -> Result<Value, RenderError> {
     let name = &rows[0].scenario;
     let overview = Overview::of(rows, SHOWN_MAX);
     let causes = causes(rows);
-    let columns = columns::of(rows);
+    let mut columns = columns::of(rows);
+    let has_affected = columns.iter().any(|(quantity, _)| *quantity == Quantity::Affected);
+    let further = split_off_costs(&mut columns);
     let one_case = one_case(rows, &report.cases);
+    let further = further.map(|costs| by_row(rows, one_case.is_none(), |row| numbers(row, &costs)));
     let told: Vec<Value> = report
         .broken_runs(name)
         .filter(|record| record.history.is_none())
@@ -147,6 +152,8 @@ fn scenario(rows: &[Row], report: &Report) -> Result<Value, RenderError> {
         worst_downtime => worst::downtime_name(rows),
         worst_runs => rows.iter().filter_map(WorstRun::of).map(worst_run).collect::<Vec<_>>(),
         costs => Serde(by_row(rows, one_case.is_none(), |row| costs(row, &causes))),
+        further => Serde(further),
+        has_affected,
         one_case,
         dataflow => dataflow(report, &overview)?,
         cheapest_first => overview.cheapest_first,
@@ -347,12 +354,33 @@ fn by_row(rows: &[Row], has_cases: bool, numbers: impl Fn(&Row) -> Vec<Field>) -
     rows.iter().map(fields).collect()
 }
 
+/// Removes the columns after the recovery time, for a table of their own, if not all fit into one.
+fn split_off_costs<'a>(columns: &mut Vec<(Quantity, &'a str)>) -> Option<Vec<(Quantity, &'a str)>> {
+    if columns.len() <= NUMBERS_MAX {
+        return None;
+    }
+    let last = columns.iter().position(|(quantity, _)| *quantity == Quantity::NormalAgain)?;
+    Some(columns.split_off(last + 1))
+}
+
+/// The means of a row with their ranges. A range may wrap, but only between its two ends.
+fn numbers(row: &Row, columns: &[(Quantity, &str)]) -> Vec<Field> {
+    let mut fields = means_and_ranges(row, columns);
+    for range in fields.iter_mut().flat_map(|field| &mut field.lines[1..]) {
+        if let Some((best, worst)) = range.text.split_once(" to ") {
+            let [best, worst] = [best, worst].map(|end| end.replace(' ', "\u{a0}"));
+            range.text = format!("{best} to\u{a0}{worst}");
+        }
+    }
+    fields
+}
+
 fn row(report: &Report, row: &Row, columns: &[(Quantity, &str)]) -> Value {
     context! {
         case => shown_case(&row.case),
         strategy => row.label(),
         badges => Serde(row.outcome().badges()),
-        numbers => Serde(means_and_ranges(row, columns)),
+        numbers => Serde(numbers(row, columns)),
         claim => cells::claim(report.verdict_of(row), row),
         notes => cells::notes(row),
     }
@@ -408,6 +436,20 @@ mod tests {
             let found = page.replace("http://www.w3.org/2000/svg", "").contains(outside);
             assert!(!found, "{outside}");
         }
+    }
+
+    #[test]
+    fn columns_that_do_not_fit_beside_the_outcome_get_a_second_table() {
+        let mut records = sample::three_strategies();
+        let page = |records: &[Record]| render(&Report::of(records, &[])).unwrap();
+        assert!(!page(&records).contains("aria-label=\"Costs\""));
+        for record in &mut records {
+            record.setting.insert("input".to_owned(), vec!["scale = 10".to_owned()]);
+            record.overhead.bytes_per_s = Some(1_000_000);
+        }
+        let page = page(&records);
+        let (first, second) = page.split_once("aria-label=\"Costs\"").expect("a second table");
+        assert!(!first.contains(">Storage per s<") && second.contains(">Storage per s<"));
     }
 
     #[test]
