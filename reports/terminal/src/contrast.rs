@@ -18,25 +18,60 @@ struct Value<'a> {
     text: String,
 }
 
+/// How rows differ, by a time if they differ in one, and otherwise by their overhead.
+pub(super) struct Contrast {
+    /// "the mean recovery time".
+    subject: String,
+    least: End,
+    most: End,
+    /// ", and the network overhead is between 10 % and 90 %", or nothing.
+    overheads: String,
+}
+
+/// One end of a range, with the names of all rows that have its value.
+struct End {
+    value: String,
+    names: String,
+}
+
+impl Contrast {
+    /// Everything in one clause.
+    pub fn in_full(&self) -> String {
+        let Contrast { subject, least, most, overheads } = self;
+        let [least, most] = [least, most].map(|end| format!("{} ({})", end.value, end.names));
+        format!("{subject} ranges from {least} to {most}{overheads}")
+    }
+
+    /// The range alone, which is short enough for a headline.
+    pub fn range(&self) -> String {
+        format!("{} ranges from {} to {}", self.subject, self.least.value, self.most.value)
+    }
+
+    /// The sentence with what [`Contrast::range`] leaves out.
+    pub fn details(&self) -> String {
+        let Contrast { least, most, overheads, .. } = self;
+        format!("It is lowest for {} and highest for {}{overheads}.", least.names, most.names)
+    }
+}
+
 /// Compares the `compared` rows, which are among `all` rows of a scenario. `None` if they are alike.
-pub(super) fn of(compared: &[&Row], all: &[Row]) -> Option<String> {
+pub(super) fn of(compared: &[&Row], all: &[Row]) -> Option<Contrast> {
     let by_worst = compared.iter().all(|row| row.stepping.is_some());
     let statistic = if by_worst { worst::name(all) } else { "mean" };
-    let times = [Quantity::NormalAgain, Quantity::Stopped].into_iter().find_map(|quantity| {
-        let values = differing(compared, quantity, by_worst)?;
-        Some(format!("the {statistic} {} ranges {}", title(quantity), named_range(&values, all)))
-    });
-    let Some(overheads) = differing(compared, operations::overhead(all), false) else {
-        return times;
-    };
-    Some(match times {
-        Some(times) => {
-            let least = &overheads[0].text;
-            let most = &overheads[overheads.len() - 1].text;
-            format!("{times}, and the network overhead is between {least} and {most}")
-        }
-        None => format!("the network overhead ranges {}", named_range(&overheads, all)),
-    })
+    let overheads = differing(compared, operations::overhead(all), false);
+    for quantity in [Quantity::NormalAgain, Quantity::Stopped] {
+        let Some(times) = differing(compared, quantity, by_worst) else { continue };
+        let [least, most] = ends(&times, all);
+        let overheads = overheads.map_or_else(String::new, |overheads| {
+            let [least, most] = ends(&overheads, all);
+            format!(", and the network overhead is between {} and {}", least.value, most.value)
+        });
+        let subject = format!("the {statistic} {}", title(quantity));
+        return Some(Contrast { subject, least, most, overheads });
+    }
+    let [least, most] = ends(&overheads?, all);
+    let subject = "the network overhead".to_owned();
+    Some(Contrast { subject, least, most, overheads: String::new() })
 }
 
 /// The values of the rows in ascending order. `None` if they are alike, or if one is not known and
@@ -59,18 +94,11 @@ fn differing<'a>(rows: &[&'a Row], quantity: Quantity, by_worst: bool) -> Option
     (values.last()?.number > DIFFERENT * values.first()?.number).then_some(values)
 }
 
-/// "from 313 ms (active-standby) to 1.69 s (upstream-backup)".
-fn named_range(values: &[Value<'_>], all: &[Row]) -> String {
-    format!(
-        "from {} to {}",
-        named(&values[0], values, all),
-        named(&values[values.len() - 1], values, all)
-    )
-}
-
-/// A value with the names of all rows that have it.
-fn named(value: &Value<'_>, values: &[Value<'_>], all: &[Row]) -> String {
-    let equal = values.iter().filter(|other| other.text == value.text);
-    let rows: Vec<&Row> = equal.map(|other| other.row).collect();
-    format!("{} ({})", value.text, names(&rows, all))
+/// The least and the most of these values, which are in ascending order.
+fn ends(values: &[Value<'_>], all: &[Row]) -> [End; 2] {
+    [&values[0], &values[values.len() - 1]].map(|value| {
+        let equal = values.iter().filter(|other| other.text == value.text);
+        let rows: Vec<&Row> = equal.map(|other| other.row).collect();
+        End { value: value.text.clone(), names: names(&rows, all) }
+    })
 }

@@ -1,6 +1,7 @@
 //! The sentences above the table of a scenario, such as "With a lost machine, three of four
 //! strategies delivered every output at least once."
 
+use crate::caveats::names;
 use crate::contrast;
 use aftermath_record::format::quantity::Quantity;
 use aftermath_record::format::record::Status;
@@ -86,19 +87,19 @@ fn outcome_sentences(rows: &[Row]) -> (String, Vec<String>) {
     let all_held = rows.iter().all(|row| row.verdict() == Status::Held && !row.lacks_runs);
     let (first, second) = match numbers {
         Some(numbers) if is_common && all_held => {
-            let scope = scope_of(largest, overview).unwrap_or_default();
-            (format!("{scope}{numbers}"), Some(words::capital(&outcomes) + "."))
+            let first = format!("{}{}", numbers.range(), exceptions(&compared, rows));
+            (first, Some(format!("{} {}.", numbers.details(), words::capital(&outcomes))))
         }
-        numbers => (outcomes, numbers.map(|numbers| format!("Among these, {numbers}."))),
+        Some(numbers) => (outcomes, Some(format!("Among these, {}.", numbers.in_full()))),
+        None => (outcomes, None),
     };
     (words::capital(&format!("{opening}{first}.")), second.into_iter().chain(harm).collect())
 }
 
-/// "in 16 of 17 cases ", if a range of numbers leaves out the lines with another outcome.
-fn scope_of(largest: &Group, overview: &Overview) -> Option<String> {
-    let some = largest.lines.len();
-    let all = overview.lines.len();
-    (some < all).then(|| format!("in {} of {} {} ", number(some), number(all), noun(overview)))
+/// ", except for amnesia", if a range of numbers leaves out the rows with another outcome.
+fn exceptions(compared: &[&Row], all: &[Row]) -> String {
+    let others: Vec<&Row> = all.iter().filter(|row| !compared.contains(row)).collect();
+    if others.is_empty() { String::new() } else { format!(", except for {}", names(&others, all)) }
 }
 
 /// "four of five strategies delivered every output"; `None` if several lines all differ.
@@ -212,11 +213,7 @@ fn noun(overview: &Overview) -> &'static str {
     let first = overview.lines.first().map(|line| line.rows[0]);
     let is_of_service = first.is_some_and(Row::is_of_service);
     if overview.lines.iter().any(|line| line.case.is_some()) {
-        return if is_of_service {
-            "combinations of case and variant"
-        } else {
-            "combinations of case and strategy"
-        };
+        return "configurations";
     }
     let mut rows = overview.lines.iter().flat_map(|line| &line.rows);
     let case = first.map(|row| &row.case);

@@ -159,12 +159,32 @@ fn the_headline_of_rows_with_one_outcome_says_how_they_differ() {
     records[1].overhead.bytes_per_hop_ppm = 100_000;
     records[1].faults[0] = sample::crash(300, Some(2_000));
     let (first, second) = headline::headline(&Report::of(&records, &[]).rows);
+    assert_eq!(first, "With a crashed process, the mean recovery time ranges from 400 ms to 2 s.");
+    assert_eq!(
+        second.unwrap(),
+        "It is lowest for often and highest for seldom, and the network overhead is between 10 % \
+         and 90 %. Both cases delivered every output exactly once."
+    );
+}
+
+#[test]
+fn a_range_in_the_headline_names_the_row_that_it_leaves_out() {
+    let mut records = vec![crashed("unprotected", "amnesia", 0)];
+    records[0].counts.lost = 7;
+    for case in 0..5 {
+        for strategy in ["a", "b"] {
+            let mut record = crashed(&format!("c{case}"), strategy, 0);
+            record.faults[0] = sample::crash(300, Some(500 * (case + 1)));
+            records.push(record);
+        }
+    }
+    let (first, second) = headline::headline(&Report::of(&records, &[]).rows);
     assert_eq!(
         first,
-        "With a crashed process, the mean recovery time ranges from 400 ms (often) to 2 s \
-         (seldom), and the network overhead is between 10 % and 90 %."
+        "With a crashed process, the mean recovery time ranges from 500 ms to 2.5 s, except for \
+         amnesia."
     );
-    assert_eq!(second.unwrap(), "Both cases delivered every output exactly once.");
+    assert!(second.unwrap().contains("Ten of eleven configurations delivered every output"));
 }
 
 #[test]
