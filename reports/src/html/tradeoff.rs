@@ -12,6 +12,7 @@ use aftermath_record::quantity::Quantity;
 use aftermath_record::summary::{Report, Row, by_scenario};
 use aftermath_record::words::clean;
 use aftermath_record::words::plural;
+use aftermath_terminal::remarks;
 use minijinja::context;
 use minijinja::value::{Serde, Value};
 
@@ -54,6 +55,7 @@ pub(super) fn values(rows: &[Row], report: &Report) -> Result<Option<Value>, Ren
     };
     Ok(Some(context! {
         leads => tradeoff::has_matrix(rows),
+        reasons => remarks::costly_checkpoints(rows),
         views,
         xs => options(&xs),
         ys => options(&ys),

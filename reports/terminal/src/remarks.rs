@@ -7,6 +7,7 @@ use aftermath_record::format::quantity::Quantity;
 use aftermath_record::format::record::Status;
 use aftermath_record::summary::Row;
 use aftermath_record::summary::measure::Extent;
+use aftermath_record::summary::row::TUPLE;
 
 /// An overhead depends on the seed if its largest value is this many times its mean.
 const VARYING: f64 = 1.25;
@@ -14,6 +15,9 @@ const VARYING: f64 = 1.25;
 const NEGLIGIBLE_PPM: f64 = 10_000.0;
 /// An outage is partial if no run has this share of its outputs affected, ppm.
 const PARTIAL_PPM: f64 = 500_000.0;
+
+/// The overhead of sending every input twice, ppm.
+const SECOND_COPY_PPM: f64 = 1_000_000.0;
 
 /// The sentences that can change the choice among these rows, which are of one scenario.
 pub fn decisive(rows: &[Row]) -> Vec<String> {
@@ -28,6 +32,7 @@ pub fn decisive(rows: &[Row]) -> Vec<String> {
 /// All sentences about these rows, apart from what the columns of the page show.
 pub fn all(rows: &[Row]) -> Vec<String> {
     let mut sentences = caveats::of_rows(rows);
+    sentences.extend(costly_checkpoints(rows));
     sentences.extend(unclaimed_demand(rows));
     sentences.extend(varying_overhead(rows));
     sentences.extend(unstepped_commits(rows));
@@ -81,6 +86,37 @@ pub fn varying_overhead(rows: &[Row]) -> Option<String> {
     let mean = cells::cell(widest, quantity);
     let sentence = format!("overhead varies by seed{place}, from {range} (mean {mean})");
     Some(about(&varying, rows, &sentence))
+}
+
+/// Says why checkpoints cost more than the second copy of every input that active standby sends,
+/// which readers expect to be the upper limit.
+pub fn costly_checkpoints(rows: &[Row]) -> Vec<String> {
+    let mut with_outputs = Vec::new();
+    let mut of_state = Vec::new();
+    for row in rows {
+        let bytes = |cause: &str| row.traffic.get(cause).map_or(0.0, |sent| sent.bytes as f64);
+        let causes =
+            row.traffic.keys().filter(|cause| !matches!(cause.as_str(), TUPLE | "heartbeat"));
+        let extra: f64 = causes.map(|cause| bytes(cause)).sum();
+        let overhead = row[Quantity::BytesPerHopPpm].mean().unwrap_or(0.0);
+        let part = |cause: &str| overhead * bytes(cause) / extra.max(1.0);
+        if part("state") > SECOND_COPY_PPM {
+            of_state.push(row);
+        } else if part("state") + part("log") > SECOND_COPY_PPM {
+            with_outputs.push(row);
+        }
+    }
+    let reasons = [
+        (with_outputs, "beside the state they carry the outputs that downstream may still request"),
+        (of_state, "the state in each is larger than the inputs since the one before"),
+    ];
+    let mut sentences = Vec::new();
+    for (costly, reason) in reasons.iter().filter(|(costly, _)| !costly.is_empty()) {
+        let sentence =
+            format!("checkpoints cost more than sending every input twice, because {reason}");
+        sentences.push(about(costly, rows, &sentence));
+    }
+    sentences
 }
 
 /// Warns that a few drawn or fixed instants say little about a job that commits its outputs.

@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::sample;
-use aftermath_record::format::record::{Disruption, Record, Status, Time, ValueClass};
+use aftermath_record::format::record::{Disruption, Record, Status, Time, Traffic, ValueClass};
 
 /// The results at 80 columns.
 fn text(records: &[Record]) -> String {
@@ -198,4 +198,27 @@ fn only_a_partial_outage_has_its_share_below_the_downtime() {
     };
     assert_eq!(below_downtime(2).as_deref(), Some("affects 25 % of outputs due meanwhile"));
     assert_eq!(below_downtime(8), None);
+}
+
+#[test]
+fn checkpoints_that_cost_more_than_a_second_copy_of_the_inputs_have_their_reason() {
+    // The inputs have 100 bytes.
+    let sending = |strategy: &str, causes: &[(&str, u64)]| {
+        let mut record = crashed("c", strategy, 0);
+        let traffic = |&(cause, bytes)| (String::from(cause), Traffic { messages: 1, bytes });
+        record.overhead.traffic = causes.iter().map(traffic).collect();
+        record.overhead.bytes_per_hop_ppm = causes.iter().map(|(_, bytes)| bytes * 10_000).sum();
+        record
+    };
+    let records = [
+        sending("active", &[("copy", 100), ("ack", 5)]),
+        sending("cheap", &[("state", 30), ("log", 60), ("ack", 20)]),
+        sending("large", &[("state", 130)]),
+        sending("passive", &[("state", 30), ("log", 100)]),
+    ];
+    let mut sentences = remarks::all(&Report::of(&records, &[]).rows);
+    sentences.retain(|sentence| sentence.contains("more than sending every input twice"));
+    let [passive, large] = &sentences[..] else { panic!("{sentences:?}") };
+    assert!(passive.starts_with("passive: ") && passive.contains("the outputs"), "{passive}");
+    assert!(large.starts_with("large: ") && large.contains("the state in each"), "{large}");
 }
