@@ -1,6 +1,7 @@
 //! The table that `run` prints for a stream job, and the same numbers in the other formats.
 
-use crate::support::{Scratch, aftermath, aftermath_at, assert_fits, text_of};
+use crate::support::{Scratch, aftermath, aftermath_at, assert_fits, records_in, text_of};
+use aftermath_record::words::time;
 
 /// The job restarts in about 6.5 s. It misses a commit, and so 60 s of outputs, only if the fault
 /// comes in the seconds before one.
@@ -102,4 +103,33 @@ fn a_job_with_sizes_has_bytes_per_second_machines_and_the_lag_of_its_source() {
         assert!(page.contains(part.trim()), "{part}");
     }
     assert!(!printed.contains(" %"), "{printed}");
+}
+
+/// Each restart takes 6 s. At 85 % load, the job makes up for only 4 s of that before the next one.
+#[test]
+fn repeated_restarts_are_counted_and_their_lag_adds_up() {
+    const JOB: &str = r#"
+        seeds = "0..1"
+        strategies = ["checkpoint-rollback"]
+        pipeline = { name = "keyed-count", capacity_per_s = { count = 20 } }
+        input = { generated = { tuples = 3400, keys = 20 }, rate_per_s = 17 }
+        timing = { interval = "6s", heartbeat = "1s", misses = 2, phases.checkpoint = "0ms" }
+        protection.spares = 0
+        network.credits = 20
+    "#;
+    let crash = |at| format!("[[fault]]\nprocess-crash.node = 'count'\nat = '{at}s'\nfor = '6s'\n");
+    let scratch = Scratch::new("first-table-restarts");
+    let printed = run(&scratch, &format!("{JOB}\n{}", crash(9)));
+    assert!(printed.contains("with a crashed process") && !printed.contains("source lag"));
+
+    let printed = run(&scratch, &format!("{JOB}\n{}", [9, 39, 69].map(crash).concat()));
+    assert!(printed.contains("1 run with 3 faults (crashed process)"), "{printed}");
+    let peak = records_in(&scratch.at("out"))[0].source_lag.and_then(|lag| lag.peak.ns());
+    let peak = peak.expect("the job catches up");
+    assert!(peak > 15_000_000_000, "{peak}");
+    let reports =
+        ["summary.md", "report.html"].map(|file| text_of(&scratch.at(&format!("out/{file}"))));
+    for text in reports.iter().chain([&printed]) {
+        assert!(text.contains("source lag") && text.contains(&time(peak as f64)), "{text}");
+    }
 }

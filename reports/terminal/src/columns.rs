@@ -23,7 +23,7 @@ const OF_OUTPUTS: &[Column] = &[
     column(Quantity::OverheadBytesPerS, "overhead per s", Shown::IfSized),
     column(Quantity::SavedBytesPerS, "storage per s", Shown::IfSized),
     column(Quantity::Machines, "machines", Shown::IfSized),
-    column(Quantity::PeakSourceLag, "peak source lag", Shown::IfSized),
+    column(Quantity::PeakSourceLag, "peak source lag", Shown::IfLagMatters),
     column(Quantity::PeakSourceBacklog, "peak backlog", Shown::IfSized),
     column(Quantity::LagMean, "mean latency", Shown::IfSinkCommits),
     column(Quantity::SourceLag, "source lag", Shown::IfMeasured),
@@ -71,6 +71,8 @@ enum Shown {
     IfCost,
     /// The scenario states the [size](operations::has_sizes) of its job.
     IfSized,
+    /// The job has a size, or its lag [can add up](operations::shows_peak_lag).
+    IfLagMatters,
     /// Some sink commits its outputs. They then wait for checkpoints, which is the price of
     /// *exactly once*.
     IfSinkCommits,
@@ -84,6 +86,7 @@ impl Column {
             Shown::IfMeasured => rows.iter().any(|row| row[quantity].n + row[quantity].beyond > 0),
             Shown::IfCost => cost::of(rows).quantity == quantity,
             Shown::IfSized => operations::has_sizes(rows),
+            Shown::IfLagMatters => operations::shows_peak_lag(rows),
             Shown::IfSinkCommits => rows.iter().any(Row::commits),
         }
     }

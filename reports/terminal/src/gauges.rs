@@ -38,8 +38,9 @@ pub fn of(line: &Line, overview: &Overview, rows: &[Row]) -> [Gauge; 3] {
         recovery.details.push("values stay wrong".to_owned());
         recovery.details.extend(cells::caught_up_wrong(row));
     }
-    if is_sized && cells::extent(row, Quantity::PeakSourceLag).is_some() {
-        recovery.details.push(format!("source lag {}", cells::cell(row, Quantity::PeakSourceLag)));
+    if operations::shows_peak_lag(rows) && cells::extent(row, Quantity::PeakSourceLag).is_some() {
+        let lag = cells::cell(row, Quantity::PeakSourceLag).replace(' ', "\u{a0}");
+        recovery.details.push(format!("peak source lag {lag}"));
     }
 
     let cost = cost::of(rows);

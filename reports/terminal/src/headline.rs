@@ -2,7 +2,7 @@
 //! strategies delivered every output at least once."
 
 use crate::caveats::names;
-use crate::contrast;
+use crate::{contrast, fault_phrase};
 use aftermath_record::format::quantity::Quantity;
 use aftermath_record::format::record::Status;
 use aftermath_record::summary::overview::{Line, Overview};
@@ -203,7 +203,7 @@ pub(super) fn faults(rows: &[Row]) -> Option<String> {
         // A run that failed has no record of its faults.
         [] if rows.iter().any(Row::is_unproven) => None,
         [] => Some("without a fault".to_owned()),
-        [noun] if !noun.is_empty() => Some(format!("with {noun}")),
+        [noun] if !noun.is_empty() => Some(fault_phrase::of_one_kind(noun, rows)),
         _ => Some("with faults".to_owned()),
     }
 }

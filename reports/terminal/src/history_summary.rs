@@ -1,7 +1,7 @@
 //! The words and table cells for rows whose runs are judged by their histories. The terminal, the
 //! page, Markdown and JUnit all use them. A row is such a row if [`Row::history`] is set.
 
-use crate::timed_crashes;
+use crate::{fault_phrase, timed_crashes};
 use aftermath_record::format::history::kind;
 use aftermath_record::format::quantity::Quantity;
 use aftermath_record::format::record::Status;
@@ -212,7 +212,7 @@ pub fn headline(rows: &[Row]) -> (String, Option<String>) {
     let with = match &faults[..] {
         [] if rows.iter().any(|row| row.is_unproven() || row.unreached > 0) => String::new(),
         [] => "without a fault: ".to_owned(),
-        [noun] => format!("with {noun}: "),
+        [noun] => format!("{}: ", fault_phrase::of_one_kind(noun, rows)),
         _ => "with faults: ".to_owned(),
     };
     let but = timed_crashes::reservation(rows);

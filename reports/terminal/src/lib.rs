@@ -32,6 +32,7 @@ mod engine_notes;
 mod excuses;
 pub mod explain;
 pub mod failure;
+mod fault_phrase;
 pub mod fields;
 pub mod gauges;
 pub mod grid;

@@ -31,6 +31,14 @@ pub fn overhead(rows: &[Row]) -> Quantity {
     if has_sizes(rows) { Quantity::OverheadBytesPerS } else { cost::of(rows).quantity }
 }
 
+/// Whether the peak source lag has a column. Beside a job with a size, one that recovers several
+/// times needs it: its lag can add up from fault to fault, which no downtime shows.
+pub fn shows_peak_lag(rows: &[Row]) -> bool {
+    let can_add_up =
+        |row: &Row| row.recovered_again > 0 && Extent::of(row, Quantity::PeakSourceLag).is_some();
+    has_sizes(rows) || rows.iter().any(can_add_up)
+}
+
 /// Whether the time until the job runs again stands beside the downtime. A transactional sink shows
 /// outputs only at a commit, so its downtime may be zero or a whole interval for the same restart.
 pub fn shows_running_again(row: &Row) -> bool {

@@ -142,6 +142,7 @@ impl Sheet<'_> {
         let mut columns = Vec::new();
         for (quantity, title) in COSTS {
             let is_shown = match quantity {
+                Quantity::PeakSourceLag => operations::shows_peak_lag(self.rows),
                 Quantity::BytesPerHopPpm => !is_sized,
                 Quantity::LagMean => self.rows.iter().any(Row::commits),
                 _ => is_sized,
