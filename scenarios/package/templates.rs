@@ -38,6 +38,13 @@ const ALL: &[Template] = &[
                     `aftermath list operators` prints the kinds and their options.",
     },
     Template {
+        name: "redelivery",
+        summary: "old messages come again: what that does under each guarantee",
+        files: &[("redelivery.toml", include_str!("../templates/redelivery/redelivery.toml"))],
+        command: "aftermath run redelivery.toml",
+        next_step: "Then add --guarantee exactly-once, which only the last case meets.",
+    },
+    Template {
         name: "tradeoff",
         summary: "recovery time against overhead, at four checkpoint intervals",
         files: &[("tradeoff.toml", include_str!("../tradeoff.toml"))],

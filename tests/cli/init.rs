@@ -1,7 +1,7 @@
 //! `aftermath init`: its templates run, and it overwrites nothing. `.ci/installed` also builds the
 //! templates that are crates, and finds their bugs.
 
-use crate::support::{PROGRAM, Ran, Scratch, aftermath, command, finish, text_of};
+use crate::support::{PROGRAM, Ran, Scratch, aftermath, command, finish, records_in, text_of};
 use std::fs;
 use std::path::Path;
 
@@ -69,6 +69,24 @@ fn the_dataflow_template_runs() {
 }
 
 #[test]
+fn the_redelivery_template_is_exactly_once_only_with_deduplication() {
+    let scratch = Scratch::new("init-redelivery");
+    init_and_run(&scratch, &["init", "redelivery"]).exits(0);
+    let records = records_in(&scratch.at("aftermath-out"));
+    // Whether outputs were lost, duplicated and wrong.
+    let harms = |case: &str| {
+        let record = records.iter().find(|record| record.run.case == case).expect("it ran");
+        assert!(record.faults.iter().all(|fault| !fault.met.is_empty()), "{case}");
+        let counts = &record.counts;
+        [counts.lost, counts.duplicates, counts.wrong].map(|count| count > 0)
+    };
+    assert_eq!(harms("amnesia"), [true, true, true]);
+    assert_eq!(harms("replay"), [false, true, true]);
+    assert_eq!(harms("transactions"), [false, true, true]);
+    assert_eq!(harms("deduplication"), [false, false, false]);
+}
+
+#[test]
 fn the_tradeoff_template_runs() {
     let ran = init_and_run(&Scratch::new("init-tradeoff"), &["init", "tradeoff"]).exits(0);
     assert!(ran.stdout.contains("timing.interval=250ms"), "{}", ran.stdout);
@@ -116,11 +134,8 @@ fn every_template_fits_into_one_folder_and_lists_its_files() {
         let ran = run_in(scratch.path(), &["init", template, "--out", folder]).exits(0);
         assert!(ran.stdout.contains(&format!("  cd '{folder}'\n")), "{}", ran.stdout);
         let files: Vec<_> = ran.stdout.lines().filter_map(|l| l.strip_prefix("created ")).collect();
-        let least = if ["dataflow", "tradeoff", "flink", "kafka-streams"].contains(&template) {
-            1
-        } else {
-            2
-        };
+        let single = ["dataflow", "redelivery", "tradeoff", "flink", "kafka-streams"];
+        let least = if single.contains(&template) { 1 } else { 2 };
         assert!(files.len() >= least, "{}", ran.stdout);
         for file in files {
             let text = fs::read_to_string(scratch.at(file)).unwrap();
