@@ -6,6 +6,7 @@ mod exploration;
 pub mod first_test;
 #[cfg(target_os = "linux")]
 mod history;
+mod mirror;
 pub mod operator;
 #[cfg(target_os = "linux")]
 mod shutdown;
