@@ -73,9 +73,9 @@ pub struct Deployment {
     pub has_other_workers: bool,
     /// Whether the slots that remain are enough for the job, if that is known.
     pub has_idle_worker: Option<bool>,
-    /// The edges that get the buffer timeout.
-    pub sink_edges: Vec<String>,
-    pub sinks: Sinks,
+    /// Whether only a committer, which the scenario lacks, connects the instances of the job.
+    pub is_joined_by_committer: bool,
+    pub sinks: Vec<Sink>,
     /// The lines of `[storage]`, or nothing for those of a small state.
     pub storage: String,
     /// The time that the restore and the backlog add to a recovery, ms.
@@ -84,9 +84,18 @@ pub struct Deployment {
     pub credits: u64,
 }
 
-/// The guarantee of the job's sinks.
+/// A sink of the scenario.
+pub struct Sink {
+    /// The edge into it, which gets the buffer timeout.
+    pub edge: String,
+    pub kind: SinkKind,
+    /// The entry of a case's `set` with which it gets hardly any outputs.
+    pub throttled: String,
+}
+
+/// Whether a sink commits its outputs with the checkpoints.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub enum Sinks {
+pub enum SinkKind {
     Unknown,
     Transactional,
     Plain,
@@ -130,17 +139,22 @@ pub fn job(settings: &mut Settings, deployment: &Deployment) -> Job {
     let misses = misses_after_kill(settings, version, silence);
     let buffer = format!("{{ buffer = {} }}", time(buffer(settings, interval)));
     let restarts = restarts::read(settings, version, timeout);
-    let failover = settings.word(&[FAILOVER], "region", &[&["region"], &["full"]]);
+    let mut failover = settings.word(&[FAILOVER], "region", &[&["region"], &["full"]]);
+    let mut failover_reason = FAILOVER;
+    if deployment.is_joined_by_committer {
+        failover = "full";
+        failover_reason = "a committer connects all instances";
+    }
     let slot_timeout = settings.limit(&[SLOT_TIMEOUT], 5 * MINUTE, 1);
     let replacement = replacement(settings, deployment.has_idle_worker);
     settings.unmodelled(UNMODELLED);
-    if deployment.sinks == Sinks::Unknown {
+    if deployment.sinks.iter().any(|sink| sink.kind == SinkKind::Unknown) {
         settings.assume(
             "The job's code changes none of these settings. It chooses the guarantee of its sink, \
              so there are cases for both. An exactly-once sink shows output only at checkpoints.",
         );
     }
-    let edges = deployment.sink_edges.iter();
+    let edges = deployment.sinks.iter().map(|sink| &sink.edge);
     let edges: String = edges.map(|edge| line(&quoted(edge), &buffer, "buffer timeout")).collect();
     let tables = [
         "# Flink drops no record that it gets twice.\n[protection]\ndedup = \"off\"\n\n\
@@ -160,7 +174,7 @@ pub fn job(settings: &mut Settings, deployment: &Deployment) -> Job {
         "\n[strategy]\n",
         &checkpoints.options,
         &restarts.options,
-        &line("failover", &quoted(failover), FAILOVER),
+        &line("failover", &quoted(failover), failover_reason),
         &line(
             "replacement",
             &time(replacement),
@@ -235,19 +249,31 @@ fn cases(deployment: &Deployment, is_exact: bool, silence: Detection) -> Vec<Cas
     };
     let pause = "# The JobManager waits for heartbeat.timeout.\npause";
     let mut cases = Vec::new();
-    for sinks in [Sinks::Transactional, Sinks::Plain] {
-        if ![Sinks::Unknown, sinks].contains(&deployment.sinks) {
+    for kind in [SinkKind::Transactional, SinkKind::Plain] {
+        // A scenario has one kind of sink, so the case throttles those of the other kind.
+        let is_other = |sink: &&Sink| ![SinkKind::Unknown, kind].contains(&sink.kind);
+        let others = deployment.sinks.iter().filter(is_other);
+        let throttled: Vec<String> = others.map(|sink| sink.throttled.clone()).collect();
+        if throttled.len() == deployment.sinks.len() {
             continue;
         }
-        let (name, guarantee) = match sinks {
-            Sinks::Transactional if is_exact => ("exactly once", Guarantee::ExactlyOnce),
-            Sinks::Transactional => ("at least once, transactions", Guarantee::AtLeastOnce),
-            _ => ("at least once", Guarantee::AtLeastOnce),
+        let is_transactional = kind == SinkKind::Transactional;
+        let guarantee = if is_transactional && is_exact {
+            Guarantee::ExactlyOnce
+        } else {
+            Guarantee::AtLeastOnce
+        };
+        let name = match (is_transactional, throttled.is_empty()) {
+            (true, false) => "transactional sinks",
+            (false, false) => "plain sinks",
+            (true, true) if is_exact => "exactly once",
+            (true, true) => "at least once, transactions",
+            (false, true) => "at least once",
         };
         for (what, fault, silence) in [("killed", kill, None), ("paused", pause, Some(silence))] {
             cases.push(Case {
                 name: format!("{name}, {what}"),
-                set: differences(sinks, silence),
+                set: [differences(kind, silence), throttled.clone()].concat(),
                 guarantee,
                 fault: format!("{fault} = {{ node = [{}] }}", nodes.join(", ")),
             });
@@ -257,10 +283,10 @@ fn cases(deployment: &Deployment, is_exact: bool, silence: Detection) -> Vec<Cas
 }
 
 /// What a case sets differently from a kill with a transactional sink. A pause has a `silence`.
-fn differences(sinks: Sinks, silence: Option<Detection>) -> Vec<String> {
+fn differences(kind: SinkKind, silence: Option<Detection>) -> Vec<String> {
     let mut set = Vec::new();
     let mut redirect = WITH_TRANSACTIONS;
-    if sinks == Sinks::Plain {
+    if kind == SinkKind::Plain {
         set.push("\"sink.kind\" = \"append\"".to_string());
         redirect = DEPLOYMENT;
     }

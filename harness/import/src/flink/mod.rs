@@ -10,7 +10,7 @@ mod restarts;
 mod syntax;
 mod version;
 
-pub(super) use job::{Deployment, Sinks, credits, job};
+pub(super) use job::{Deployment, Sink, SinkKind, credits, job};
 pub(super) use version::Version;
 
 use super::scenario::INSTANCES_MAX;
@@ -53,8 +53,12 @@ fn translate(
         lost_nodes: (0..on_worker).map(|nth| format!("count/{nth}/0")).collect(),
         has_other_workers: on_worker < instances,
         has_idle_worker: has_idle_worker(settings, found.task_managers, slots, parallelism),
-        sink_edges: vec![SINK_EDGE.to_string()],
-        sinks: Sinks::Unknown,
+        is_joined_by_committer: false,
+        sinks: vec![Sink {
+            edge: SINK_EDGE.to_string(),
+            kind: SinkKind::Unknown,
+            throttled: String::new(),
+        }],
         storage: String::new(),
         catch_up: 0,
         credits: credits(settings, version, instances.unsigned_abs(), TUPLE_BYTES),

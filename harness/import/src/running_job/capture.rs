@@ -118,7 +118,9 @@ impl Capture {
 
     fn read_metrics(&self, api: &Api) -> Result<Vec<Metrics>, Diagnostic> {
         let vertices = self.details.vertices.iter();
-        vertices.map(|vertex| Metrics::read(api, &self.metrics_path(&vertex.id))).collect()
+        vertices
+            .map(|vertex| Metrics::read(api, &self.metrics_path(&vertex.id), &vertex.name))
+            .collect()
     }
 
     fn metrics_path(&self, vertex: &Id) -> String {

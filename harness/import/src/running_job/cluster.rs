@@ -1,14 +1,11 @@
-//! What the responses say about a job's settings, its sinks and its TaskManagers.
+//! What the responses say about a job's settings and its TaskManagers.
 
 use super::capture::{Capture, running};
-use super::metrics::{
-    BYTES_RECEIVED, COMMITS, RECEIVED, TO_COMMITTER, TO_SINK_FUNCTION, TO_WRITER,
-};
+use super::metrics::{BYTES_RECEIVED, RECEIVED};
 use super::responses::CheckpointMode;
 use super::restarts;
-use super::stages::Stage;
 use crate::durations;
-use crate::flink::{Sinks, Version};
+use crate::flink::Version;
 use std::collections::BTreeMap;
 
 /// The present and the former names of the keys that the job's checkpoints show.
@@ -123,27 +120,10 @@ pub fn has_slots_for(capture: &Capture, lost_worker: &str) -> bool {
     free >= u64::from(needed)
 }
 
-/// A committer alone proves nothing, because a `KafkaSink` has one under every guarantee. So sinks
-/// count as transactional only if each has committed something.
-pub fn sinks(capture: &Capture, stages: &[Stage]) -> Sinks {
-    let with_id = |id| capture.metrics.iter().flat_map(move |metrics| metrics.all(id));
-    let has_other_sinks = stages.iter().any(|stage| stage.is_sink_guessed)
-        || with_id(TO_SINK_FUNCTION.count).count() > 0;
-    let committing = with_id(COMMITS).filter(|metric| metric.sum > Some(0.0)).count();
-    if has_other_sinks {
-        Sinks::Unknown
-    } else if with_id(TO_COMMITTER).count() == 0 {
-        Sinks::Plain
-    } else if committing == with_id(TO_WRITER.count).count() {
-        Sinks::Transactional
-    } else {
-        Sinks::Unknown
-    }
-}
-
 /// The mean size of the records that cross the network, bytes.
 pub fn record_bytes(capture: &Capture) -> Option<u64> {
-    let total = |id| capture.metrics.iter().filter_map(|metrics| metrics.sum(id)).sum::<f64>();
+    let total =
+        |id: &str| capture.metrics.iter().filter_map(|metrics| metrics.sum(id)).sum::<f64>();
     let records = total(RECEIVED.count);
     (records > 0.0).then(|| (total(BYTES_RECEIVED) / records).round().clamp(1.0, 1e9) as u64)
 }

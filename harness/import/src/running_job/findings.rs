@@ -8,7 +8,7 @@ use super::stages::Stage;
 use super::stand_in::{Kind, LOAD_IF_SATURATED, Operator, SATURATED, StandIn};
 use super::storage::Storage;
 use super::tables::size;
-use crate::flink::Sinks;
+use crate::flink::SinkKind;
 use crate::settings::Settings;
 use aftermath_record::words::{amount, plural, time};
 
@@ -16,6 +16,10 @@ use aftermath_record::words::{amount, plural, time};
 const DIFFERENCE_MAX: f64 = 0.05;
 /// Outputs that are more than so many seconds apart are mentioned.
 const GAP_MAX: f64 = 2.0;
+/// A writer sends up to so many messages to its committer for each checkpoint, and each of them
+/// stands for at least so many rows.
+const MESSAGES_MAX: f64 = 3.0;
+const ROWS_PER_MESSAGE_MIN: f64 = 100.0;
 
 pub struct Findings<'f> {
     pub capture: &'f Capture,
@@ -25,14 +29,15 @@ pub struct Findings<'f> {
 }
 
 impl Findings<'_> {
-    pub fn report(&self, settings: &mut Settings, sinks: Sinks) {
-        self.measurements(settings, sinks);
+    pub fn report(&self, settings: &mut Settings) {
+        self.measurements(settings);
+        self.sinks(settings);
         self.warnings(settings);
         self.guesses(settings);
         self.differences(settings);
     }
 
-    fn measurements(&self, settings: &mut Settings, sinks: Sinks) {
+    fn measurements(&self, settings: &mut Settings) {
         for operator in &self.stand_in.operators {
             settings.measured(described(operator));
         }
@@ -50,11 +55,65 @@ impl Findings<'_> {
             plural(workers, "TaskManager"),
             plural(free, "free slot")
         ));
-        match sinks {
-            Sinks::Transactional => settings.measured("Every sink commits with the checkpoints."),
-            Sinks::Plain => settings.measured("No sink has a committer, so none has transactions."),
-            Sinks::Unknown => {}
+    }
+
+    fn sinks(&self, settings: &mut Settings) {
+        let of_kind = |kind| self.named(|stage| stage.sinks.iter().any(|sink| sink.kind == kind));
+        if let Some(names) = of_kind(SinkKind::Transactional) {
+            settings.measured(format!("The output of {names} is committed with the checkpoints."));
         }
+        if let Some(names) = of_kind(SinkKind::Plain) {
+            settings
+                .measured(format!("The output of {names} has no committer, so no transactions."));
+            if of_kind(SinkKind::Transactional).is_some() {
+                settings.warn(format!(
+                    "The job is not exactly once, because {names} writes without transactions. \
+                     Each case is about one kind of sink."
+                ));
+            }
+        }
+        if let Some(names) = of_kind(SinkKind::Unknown) {
+            settings.assume(format!(
+                "Flink does not show whether the sink of {names} has transactions. Only one half \
+                 of the cases applies to it."
+            ));
+        }
+        if let Some(names) = self.named(|stage| stage.is_sink_guessed) {
+            settings.warn(format!(
+                "No sink was found in {names}, so each input there is taken for an output."
+            ));
+        }
+        if let Some(names) = self.named(|stage| self.may_get_no_rows(stage)) {
+            settings.warn(format!(
+                "The sink of {names} gets only a few records for each checkpoint. If those are \
+                 commit messages, the sink is not understood, and the numbers are not those of \
+                 your rows."
+            ));
+        }
+        if let Some(names) = self.named(|stage| stage.has_namesakes) {
+            settings.warn(format!(
+                "Several sinks in {names} have the same name, and Flink reports only one of them. \
+                 Each is guessed to have that rate."
+            ));
+        }
+        if self.stages.iter().any(|stage| stage.writes_file_table) {
+            settings.assume(
+                "A file table shows its rows at each checkpoint, as with Parquet or compaction. \
+                 With CSV or JSON, they also wait until sink.rolling-policy closes their file.",
+            );
+        }
+    }
+
+    /// Whether a stage's sinks get no more than writers would send to a committer, although the job
+    /// reads far more. A sink that `roles` does not know looks like that.
+    fn may_get_no_rows(&self, stage: &Stage) -> bool {
+        let Some(rate) = stage.sink_rate() else { return false };
+        let widest = self.stages.iter().map(|stage| stage.parallelism).max().unwrap_or(1);
+        let interval_s = self.capture.checkpoint_config.interval as f64 / 1e3;
+        let of_messages = MESSAGES_MAX * widest as f64 / interval_s;
+        let input_rate: f64 = self.stages.iter().map(|stage| stage.source_rate).sum();
+        let is_known = stage.sinks.iter().all(|sink| sink.kind == SinkKind::Transactional);
+        !is_known && rate <= of_messages && input_rate > ROWS_PER_MESSAGE_MIN * rate
     }
 
     fn warnings(&self, settings: &mut Settings) {
@@ -131,10 +190,6 @@ impl Findings<'_> {
             settings
                 .assume(format!("Flink measures no busy time in {names}, which takes none here."));
         }
-        if let Some(names) = self.named(|stage| stage.is_sink_guessed) {
-            settings
-                .assume(format!("No sink was found in {names}, so each input there is an output."));
-        }
         let operators = &self.stand_in.operators;
         let has_rescale = operators.iter().any(|operator| {
             let mut inputs = operator.stage.inputs.iter().zip(&operator.forwards);
@@ -184,7 +239,7 @@ fn described(operator: &Operator) -> String {
     let instances = plural(stage.parallelism, "instance");
     let mut text =
         format!("{}: {instances}, {} records/s in", operator.name, amount(stage.input_rate()));
-    if let Some(rate) = stage.sink_rate {
+    if let Some(rate) = stage.sink_rate() {
         text += &format!(", {} to a sink", amount(rate));
     }
     if let Some(load) = stage.load {

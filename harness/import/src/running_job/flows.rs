@@ -53,7 +53,7 @@ pub fn fit(stages: &[Stage], output_rate: f64) -> Vec<Flow> {
         flows.push(Flow { received, emitted: values.iter().sum(), highest_value });
         emitted.push(values);
     }
-    let to_sinks = stages.iter().zip(&flows).filter(|(stage, _)| stage.sink_rate.is_some());
+    let to_sinks = stages.iter().zip(&flows).filter(|(stage, _)| stage.sink_rate().is_some());
     let factor = output_rate / to_sinks.map(|(_, flow)| flow.emitted).sum::<f64>();
     if (factor - 1.0).abs() > ROUNDING_MAX {
         for flow in &mut flows {
@@ -66,11 +66,11 @@ pub fn fit(stages: &[Stage], output_rate: f64) -> Vec<Flow> {
 
 /// What each stage has to emit, so that all stages behind it can get their rates by filtering.
 fn wanted_rates(stages: &[Stage], input_rate: f64) -> Vec<f64> {
-    let output_rate: f64 = stages.iter().filter_map(|stage| stage.sink_rate).sum();
+    let output_rate: f64 = stages.iter().filter_map(|stage| stage.sink_rate()).sum();
     let boost = (OUTPUT_SHARE_MIN * input_rate / output_rate).max(1.0);
     let mut wanted = vec![0.0_f64; stages.len()];
     for (index, stage) in stages.iter().enumerate().rev() {
-        if let Some(rate) = stage.sink_rate {
+        if let Some(rate) = stage.sink_rate() {
             wanted[index] = (boost * rate).max(TRICKLE * input_rate);
         }
         let received = stage.input_rate();

@@ -5,7 +5,9 @@
 //! may contain a secret, so it is replaced by the operator's role as soon as the value is known.
 
 use super::api::Api;
+use super::chain::Chain;
 use super::responses::Metric;
+use super::roles::Role;
 use aftermath_tables::diagnostic::Diagnostic;
 
 /// The two metrics of a flow of records.
@@ -19,18 +21,7 @@ pub struct Flow {
 
 pub const RECEIVED: Flow = Flow { count: "numRecordsIn", rate: "numRecordsInPerSecond" };
 pub const SENT: Flow = Flow { count: "numRecordsOut", rate: "numRecordsOutPerSecond" };
-pub const FROM_SOURCE: Flow = Flow {
-    count: "Source__operator.numRecordsOut",
-    rate: "Source__operator.numRecordsOutPerSecond",
-};
-/// Into a sink with the current interface, which has transactions only if it has a committer.
-pub const TO_WRITER: Flow =
-    Flow { count: "operator__Writer.numRecordsIn", rate: "operator__Writer.numRecordsInPerSecond" };
-/// Into a `SinkFunction`, which does not show whether it has transactions.
-pub const TO_SINK_FUNCTION: Flow =
-    Flow { count: "Sink__operator.numRecordsIn", rate: "Sink__operator.numRecordsInPerSecond" };
-pub const TO_COMMITTER: &str = "operator__Committer.numRecordsIn";
-pub const COMMITS: &str = "operator__Committer.successfulCommittables";
+pub const COMMITS: &str = "successfulCommittables";
 
 pub const BYTES_RECEIVED: &str = "numBytesIn";
 pub const BUSY: &str = "busyTimeMsPerSecond";
@@ -47,28 +38,94 @@ pub struct Metrics(pub Vec<Metric>);
 
 impl Metrics {
     /// `path` is that of the vertex's metrics.
-    pub fn read(api: &Api, path: &str) -> Result<Metrics, Diagnostic> {
+    pub fn read(api: &Api, path: &str, vertex_name: &str) -> Result<Metrics, Diagnostic> {
+        let chain = Chain::parse(vertex_name);
         let mut listed: Vec<Metric> = api.get(path)?;
-        listed.retain(|metric| kept_as(&metric.id).is_some());
+        let of_feeders = ids_of_feeders(&listed, &chain);
+        listed.retain(|metric| is_needed(&metric.id) || of_feeders.contains(&metric.id));
         listed.sort_by(|first, second| first.id.cmp(&second.id));
-        let mut metrics = if api.is_live { values(api, path, &listed)? } else { listed };
-        metrics.retain(|metric| metric.sum.is_some());
-        let mut kept: Vec<Metric> = metrics.into_iter().filter_map(without_name).collect();
+        let mut named = Metrics(if api.is_live { values(api, path, &listed)? } else { listed });
+        named.0.retain(|metric| metric.sum.is_some());
+        let needed = named.0.iter().filter(|metric| is_needed(&metric.id));
+        let mut kept: Vec<Metric> = needed.flat_map(|it| named.without_name(it, &chain)).collect();
         kept.sort_by(|first, second| first.id.cmp(&second.id));
         Ok(Metrics(kept))
     }
 
-    pub fn all(&self, id: &'static str) -> impl Iterator<Item = &Metric> {
-        self.0.iter().filter(move |metric| metric.id == id)
+    /// What is kept of one of these metrics, which still have the names of their operators.
+    fn without_name(&self, metric: &Metric, chain: &Chain) -> Vec<Metric> {
+        let Some((operator, name)) = metric.id.split_once('.') else { return vec![metric.clone()] };
+        let Some(role) = self.role_among_others(operator, chain) else { return Vec::new() };
+        let kept_as = |role: Role, metric: &Metric| Metric { id: role.id(name), ..metric.clone() };
+        let positions = chain.positions(operator);
+        if !role.is_sink() || positions.is_empty() {
+            return vec![kept_as(role, metric)];
+        }
+        let mut kept = Vec::new();
+        for &position in &positions {
+            if chain.upstream(position).filter_map(Role::of).any(Role::ends_the_rows) {
+                continue;
+            }
+            if positions.len() == 1 {
+                kept.push(kept_as(role, metric));
+                continue;
+            }
+            // Operators with one name have one id, for which each subtask reports any of them.
+            let sent = if name == RECEIVED.count { SENT.count } else { SENT.rate };
+            let of_feeder = chain.feeder(position).map(|feeder| format!("{feeder}.{sent}"));
+            match of_feeder.and_then(|id| self.all(id).next()) {
+                Some(of_feeder) => kept.push(kept_as(role, of_feeder)),
+                None => kept.extend([kept_as(role, metric), kept_as(Role::Namesake, metric)]),
+            }
+        }
+        kept
+    }
+
+    /// Only its name shows which writer a committer belongs to, so the two become one operator
+    /// before the names are dropped. The committer then has no role.
+    fn role_among_others(&self, operator: &str, chain: &Chain) -> Option<Role> {
+        let role = Role::of(operator)?;
+        let sink = operator.strip_suffix("Writer").or(operator.strip_suffix("Committer"));
+        let (Some(sink), Role::Writer | Role::Committer) = (sink, role) else { return Some(role) };
+        let is_single = |part: &str| {
+            self.all(format!("{sink}{part}.{}", RECEIVED.count)).count() == 1
+                && chain.positions(&format!("{sink}{part}")).len() <= 1
+        };
+        if !is_single("Writer") || !is_single("Committer") {
+            Some(role)
+        } else if role == Role::Committer {
+            None
+        } else if self.sum(format!("{sink}Committer.{COMMITS}")) > Some(0.0) {
+            Some(Role::CommittedWriter)
+        } else {
+            Some(Role::OpaqueSink)
+        }
+    }
+
+    pub fn all(&self, id: impl AsRef<str>) -> impl Iterator<Item = &Metric> {
+        self.0.iter().filter(move |metric| metric.id == id.as_ref())
+    }
+
+    /// The number of operators with a role that receives records.
+    pub fn count(&self, role: Role) -> usize {
+        self.all(role.id(RECEIVED.count)).count()
+    }
+
+    pub fn has(&self, role: Role) -> bool {
+        self.count(role) > 0
+    }
+
+    pub fn has_sink(&self) -> bool {
+        self.0.iter().filter_map(|metric| role_in(&metric.id)).any(Role::is_sink)
     }
 
     /// The total over all subtasks and operators.
-    pub fn sum(&self, id: &'static str) -> Option<f64> {
+    pub fn sum(&self, id: impl AsRef<str>) -> Option<f64> {
         self.all(id).filter_map(|metric| metric.sum).reduce(|total, sum| total + sum)
     }
 
     /// The value of the subtask that has the highest.
-    pub fn max(&self, id: &'static str) -> Option<f64> {
+    pub fn max(&self, id: &str) -> Option<f64> {
         self.all(id).filter_map(|metric| metric.max).reduce(f64::max)
     }
 
@@ -108,28 +165,36 @@ fn percent_encoded(text: &str) -> String {
     encoded
 }
 
-fn without_name(metric: Metric) -> Option<Metric> {
-    Some(Metric { id: kept_as(&metric.id)?.to_string(), ..metric })
+fn role_in(id: &str) -> Option<Role> {
+    Role::of(id.split_once('.')?.0)
 }
 
-/// The id under which a metric is kept; `None` if it is not needed. In an id, Flink has replaced
-/// the colon and the space of `Source: NAME` and `NAME: Writer` by underscores.
-fn kept_as(id: &str) -> Option<&'static str> {
+fn is_needed(id: &str) -> bool {
     let Some((operator, metric)) = id.split_once('.') else {
         let of_the_task =
             [RECEIVED.count, RECEIVED.rate, SENT.count, SENT.rate, BYTES_RECEIVED, BUSY];
-        return of_the_task.into_iter().chain(ELAPSED).find(|known| *known == id);
+        return of_the_task.contains(&id) || ELAPSED.contains(&id);
     };
-    let candidates: &[&'static str] = if operator.ends_with("__Writer") {
-        &[TO_WRITER.count, TO_WRITER.rate]
-    } else if operator.ends_with("Committer") {
-        &[TO_COMMITTER, COMMITS]
-    } else if operator.starts_with("Source__") {
-        &[FROM_SOURCE.count, FROM_SOURCE.rate]
-    } else if operator.starts_with("Sink__") {
-        &[TO_SINK_FUNCTION.count, TO_SINK_FUNCTION.rate]
-    } else {
-        &[]
-    };
-    candidates.iter().copied().find(|known| known.rsplit('.').next() == Some(metric))
+    match Role::of(operator) {
+        None => false,
+        Some(Role::Source) => [SENT.count, SENT.rate].contains(&metric),
+        Some(Role::Committer) => [RECEIVED.count, COMMITS].contains(&metric),
+        Some(Role::GlobalCommitter) => metric == RECEIVED.count,
+        Some(_) => [RECEIVED.count, RECEIVED.rate].contains(&metric),
+    }
+}
+
+/// The ids of the metrics that show the input of the sinks that have a namesake in their vertex.
+fn ids_of_feeders(listed: &[Metric], chain: &Chain) -> Vec<String> {
+    let mut ids = Vec::new();
+    for metric in listed {
+        let Some(operator) = metric.id.strip_suffix(".numRecordsIn") else { continue };
+        let positions = chain.positions(operator);
+        if positions.len() > 1 && Role::of(operator).is_some_and(Role::is_sink) {
+            for feeder in positions.into_iter().filter_map(|position| chain.feeder(position)) {
+                ids.extend([SENT.count, SENT.rate].map(|name| format!("{feeder}.{name}")));
+            }
+        }
+    }
+    ids
 }

@@ -2,8 +2,9 @@
 //!
 //! 1. `api` gets the `responses` and `metrics` from the `server`, or reads them from a folder.
 //! 2. `capture` collects those about one job, and keeps only what `secrets` allows.
-//! 3. `stages` and `storage` measure the job and its checkpoints, and `cluster` finds its settings
-//!    and the TaskManager to kill.
+//!    `chain` and `roles` tell from the names of operators what they do.
+//! 3. `stages`, `sinks` and `storage` measure the job and its checkpoints, and `cluster` finds its
+//!    settings and the TaskManager to kill.
 //! 4. `stand_in` and `flows` fit a dataflow to the stages, and `tables` writes it.
 //! 5. `findings` lists what was measured and what was guessed.
 //!
@@ -11,15 +12,18 @@
 
 mod api;
 mod capture;
+mod chain;
 mod cluster;
 mod findings;
 mod flows;
 mod metrics;
 mod responses;
 mod restarts;
+mod roles;
 mod secrets;
 #[cfg(feature = "http")]
 mod server;
+mod sinks;
 mod stages;
 mod stand_in;
 mod storage;
@@ -90,14 +94,15 @@ fn translate(api: &Api, capture: &Capture) -> Result<Translated, Diagnostics> {
     let version = Version::parse(&capture.dashboard.version);
     let pairs = cluster::settings(capture, version, storage.changed.is_some());
     let has_shuffle = stages::has_shuffle(&stages);
+    let is_connected = stages::is_connected(&stages);
     let mut deployment = Deployment {
         version,
         lost_nodes: stand_in.lost_nodes(),
-        // Without a shuffle, no task has a connection to another TaskManager.
-        has_other_workers: has_shuffle && cluster::workers(capture).len() > 1,
+        // Otherwise no task has a connection to another TaskManager.
+        has_other_workers: is_connected && cluster::workers(capture).len() > 1,
+        is_joined_by_committer: is_connected && !has_shuffle,
         has_idle_worker: Some(cluster::has_slots_for(capture, lost_worker)),
-        sink_edges: stand_in.sink_edges(),
-        sinks: cluster::sinks(capture, &stages),
+        sinks: tables::sinks(&stand_in),
         storage: storage.lines(),
         catch_up: 0,
         credits: 0,
@@ -119,7 +124,7 @@ fn translate(api: &Api, capture: &Capture) -> Result<Translated, Diagnostics> {
     let credits = flink::credits(&mut settings, version, channels, record_bytes);
     deployment.credits = credits.max(2 * stream.scale);
     let findings = Findings { capture, stages: &stages, stand_in: &stand_in, storage: &storage };
-    findings.report(&mut settings, deployment.sinks);
+    findings.report(&mut settings);
     let job = flink::job(&mut settings, &deployment);
     let slots = widest.div_ceil(cluster::workers(capture).len().max(1) as u64);
     let application = flink::application::write(&settings, &job, widest, slots);
@@ -139,9 +144,10 @@ fn measure(api: &Api, capture: &Capture, lost_worker: &str) -> Result<Vec<Stage>
     if stages.iter().all(|stage| stage.source_rate == 0.0) {
         return Err(api.error("the job is idle: its sources read nothing in the last minute", help));
     }
-    if stages.iter().filter_map(|stage| stage.sink_rate).sum::<f64>() < OUTPUT_RATE_MIN {
-        let help = "downtime and duplicates are measured on outputs: try again when it has more, or \
-                    pass its configuration file with --from";
+    if stages.iter().filter_map(Stage::sink_rate).sum::<f64>() < OUTPUT_RATE_MIN {
+        let help = "downtime and duplicates are measured on outputs: try again when it has more. \
+                    If it does write, its sink is not understood: pass its configuration file \
+                    with --from";
         return Err(api.error("the job writes less than one record a minute to its sinks", help));
     }
     Ok(stages)

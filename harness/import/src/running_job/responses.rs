@@ -236,7 +236,7 @@ impl Subtask {
 
 /// An element of `/jobs/ID/vertices/ID/subtasks/metrics`: one metric over all subtasks. It has
 /// values only if the query names it.
-#[derive(Deserialize, Serialize, PartialEq)]
+#[derive(Clone, Deserialize, Serialize, PartialEq)]
 pub struct Metric {
     pub id: String,
     #[serde(default, deserialize_with = "measurement")]

@@ -3,11 +3,10 @@
 //! A stage is one vertex of Flink's graph, which is a chain of operators that run in one thread.
 
 use super::capture::{Capture, WINDOW_MARK, running};
-use super::metrics::{
-    BUSY, FROM_SOURCE, Flow, Metrics, RECEIVED, SENT, TO_COMMITTER, TO_SINK_FUNCTION, TO_WRITER,
-};
+use super::metrics::{BUSY, Flow, Metrics, RECEIVED, SENT};
 use super::responses::{Shipping, Subtask};
-use std::collections::BTreeSet;
+use super::roles::Role;
+use super::sinks::{self, Sink};
 
 /// All rates are records per second, over all instances.
 #[derive(Clone, Default)]
@@ -20,8 +19,13 @@ pub struct Stage {
     /// A stage without inputs reads a source.
     pub inputs: Vec<Input>,
     pub source_rate: f64,
-    /// What it writes to the outside world, if it has a sink.
-    pub sink_rate: Option<f64>,
+    /// What it writes to the outside world: at most one sink of each kind.
+    pub sinks: Vec<Sink>,
+    /// Whether a committer that was removed gets messages from several of its instances.
+    pub is_joined_by_committer: bool,
+    pub writes_file_table: bool,
+    /// Whether the rate of one of its sinks is a guess, because another has the same name.
+    pub has_namesakes: bool,
     /// Whether it has no reader and no known sink, so that its input is taken for its output.
     pub is_sink_guessed: bool,
     /// The share of the time in which its busiest instance works, if Flink measures it.
@@ -43,6 +47,11 @@ impl Stage {
     pub fn input_rate(&self) -> f64 {
         self.source_rate + self.inputs.iter().map(|input| input.rate).sum::<f64>()
     }
+
+    /// The rate into all its sinks, if it has any.
+    pub fn sink_rate(&self) -> Option<f64> {
+        self.sinks.iter().map(|sink| sink.rate).reduce(|total, rate| total + rate)
+    }
 }
 
 /// The indexes of the stages that read the stage with this index.
@@ -61,6 +70,11 @@ pub fn has_shuffle(stages: &[Stage]) -> bool {
     stages.iter().any(|stage| stage.inputs.iter().any(|input| !is_pairwise(stages, stage, input)))
 }
 
+/// Whether the failure of one instance reaches the others, through a shuffle or through a committer.
+pub fn is_connected(stages: &[Stage]) -> bool {
+    has_shuffle(stages) || stages.iter().any(|stage| stage.is_joined_by_committer)
+}
+
 /// Measures the stages, upstream first. `None`: the plan does not fit the list of vertices.
 pub fn measure(capture: &Capture, lost_worker: &str) -> Option<Vec<Stage>> {
     let mut stages: Vec<Stage> = Vec::new();
@@ -77,7 +91,6 @@ pub fn measure(capture: &Capture, lost_worker: &str) -> Option<Vec<Stage>> {
         };
         divide_among(&mut inputs, meter.rate(RECEIVED).unwrap_or(0.0), &meters, parallelism);
         meter.has_bursts |= has_window;
-        let sinks = [TO_WRITER, TO_SINK_FUNCTION].into_iter().filter_map(|flow| meter.rate(flow));
         let size = capture.latest_details.tasks.get(&vertex.id).copied().unwrap_or_default();
         stages.push(Stage {
             label: vertex.name.trim_end_matches(WINDOW_MARK).to_string(),
@@ -85,21 +98,16 @@ pub fn measure(capture: &Capture, lost_worker: &str) -> Option<Vec<Stage>> {
             lost: running(subtasks).filter(|task| task.taskmanager == lost_worker).count() as u64,
             source_rate: if inputs.is_empty() { meter.source_rate() } else { 0.0 },
             inputs,
-            sink_rate: sinks.reduce(|total, rate| total + rate),
-            is_sink_guessed: false,
+            writes_file_table: meter.metrics.has(Role::FileTableWriter),
+            has_namesakes: meter.metrics.has(Role::Namesake),
             load: meter.metrics.max(BUSY).map(|busy| (busy / 1e3).min(1.0)),
             state: size.state_size / parallelism,
             has_window,
+            ..Stage::default()
         });
         meters.push(meter);
     }
-    remove_committers(&mut stages, &capture.metrics);
-    for index in 0..stages.len() {
-        if stages[index].sink_rate.is_none() && readers(&stages, index).is_empty() {
-            stages[index].sink_rate = Some(stages[index].input_rate());
-            stages[index].is_sink_guessed = true;
-        }
-    }
+    sinks::find(&mut stages, &meters);
     Some(stages)
 }
 
@@ -136,8 +144,8 @@ fn divide_among(inputs: &mut [Input], received: f64, senders: &[Meter], receiver
 }
 
 /// Reads the rates of one vertex.
-struct Meter<'c> {
-    metrics: &'c Metrics,
+pub struct Meter<'c> {
+    pub metrics: &'c Metrics,
     /// For how long the vertex has run.
     seconds: f64,
     /// Whether its records are the results of a window.
@@ -145,48 +153,34 @@ struct Meter<'c> {
 }
 
 impl Meter<'_> {
+    /// The rate of a flow of the whole vertex.
+    fn rate(&self, flow: Flow) -> Option<f64> {
+        self.rate_by_ids(flow.rate, flow.count)
+    }
+
+    /// The rate of a flow of all operators with this role.
+    pub fn rate_of(&self, role: Role, flow: Flow) -> Option<f64> {
+        self.rate_by_ids(&role.id(flow.rate), &role.id(flow.count))
+    }
+
     /// The last minute says nothing about records that come in bursts or rarely, so their rate is
     /// the mean since the start.
-    fn rate(&self, flow: Flow) -> Option<f64> {
-        let recent = self.metrics.sum(flow.rate)?;
+    fn rate_by_ids(&self, rate: &str, count: &str) -> Option<f64> {
+        let recent = self.metrics.sum(rate)?;
         if self.seconds > 0.0 && (self.has_bursts || recent == 0.0) {
-            return Some(self.metrics.sum(flow.count)? / self.seconds);
+            return Some(self.metrics.sum(count)? / self.seconds);
         }
         Some(recent)
     }
 
     fn source_rate(&self) -> f64 {
-        self.metrics.sum(FROM_SOURCE.rate).or(self.metrics.sum(SENT.rate)).unwrap_or(0.0)
-    }
-}
-
-/// Removes the vertices between a sink's writer and its committer, and those of the committer. They
-/// pass on the names of files or transactions, and no outputs.
-fn remove_committers(stages: &mut Vec<Stage>, metrics: &[Metrics]) {
-    let mut behind_sink = BTreeSet::new();
-    for (index, stage) in stages.iter().enumerate() {
-        let mut senders = stage.inputs.iter().map(|input| input.from);
-        if senders.any(|from| stages[from].sink_rate.is_some() || behind_sink.contains(&from)) {
-            behind_sink.insert(index);
-        }
-    }
-    let mut removed = BTreeSet::new();
-    for &index in behind_sink.iter().rev() {
-        let readers = readers(stages, index);
-        let leads_to_commit = !readers.is_empty() || metrics[index].sum(TO_COMMITTER).is_some();
-        let has_outputs = stages[index].sink_rate.is_some()
-            || readers.iter().any(|reader| !removed.contains(reader));
-        if leads_to_commit && !has_outputs {
-            removed.insert(index);
-        }
-    }
-    for &index in removed.iter().rev() {
-        remove(stages, index);
+        let of_source = self.metrics.sum(Role::Source.id(SENT.rate));
+        of_source.or(self.metrics.sum(SENT.rate)).unwrap_or(0.0)
     }
 }
 
 /// Removes a stage. Its readers then read the stage that it read.
-fn remove(stages: &mut Vec<Stage>, index: usize) -> Stage {
+pub fn remove(stages: &mut Vec<Stage>, index: usize) -> Stage {
     let removed = stages.remove(index);
     for input in stages.iter_mut().flat_map(|stage| &mut stage.inputs) {
         if input.from == index {
@@ -213,12 +207,14 @@ pub fn merge_two(stages: &mut Vec<Stage>) -> bool {
             input.shipping = Shipping::Hash;
         }
     }
-    first.sink_rate = second.sink_rate;
+    first.sinks = second.sinks;
     first.is_sink_guessed = second.is_sink_guessed;
     first.load = first.load.into_iter().chain(second.load).reduce(f64::max);
     first.state = first.state.max(second.state);
     first.lost = first.lost.max(second.lost.min(1));
     first.has_window |= second.has_window;
+    first.writes_file_table |= second.writes_file_table;
+    first.has_namesakes |= second.has_namesakes;
     true
 }
 
@@ -226,7 +222,5 @@ pub fn merge_two(stages: &mut Vec<Stage>) -> bool {
 fn follows_alone(stages: &[Stage], index: usize) -> bool {
     let [input] = &stages[index].inputs[..] else { return false };
     let sender = &stages[input.from];
-    !sender.inputs.is_empty()
-        && sender.sink_rate.is_none()
-        && readers(stages, input.from) == [index]
+    !sender.inputs.is_empty() && sender.sinks.is_empty() && readers(stages, input.from) == [index]
 }

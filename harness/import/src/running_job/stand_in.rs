@@ -8,6 +8,7 @@
 use super::flows::{self, Flow};
 use super::responses::Shipping;
 use super::stages::{self, Input, Stage};
+use crate::flink::SinkKind;
 use crate::scenario::INSTANCES_MAX;
 use aftermath_systems::plan::OutputPaths;
 use std::collections::BTreeSet;
@@ -70,8 +71,8 @@ impl StandIn {
         let mut choices = widths.map(|width| narrowed(&stages, width, widest));
         let instances = choices.find(|instances| fits(&stages, instances))?;
 
-        let mut output_rate: f64 = stages.iter().filter_map(|stage| stage.sink_rate).sum();
-        if restarts_regions && !stages::has_shuffle(&stages) {
+        let mut output_rate: f64 = stages.iter().filter_map(|stage| stage.sink_rate()).sum();
+        if restarts_regions && !stages::is_connected(measured) {
             output_rate *= share_for_pipelines(&stages, &instances);
         }
         let flows = flows::fit(&stages, output_rate);
@@ -88,7 +89,7 @@ impl StandIn {
                 flow: flows[index],
                 kind: kind(&stages, &flows, index),
                 source,
-                sink: stage.sink_rate.map(|_| names.unique("output")),
+                sink: stage.sink_rate().map(|_| names.unique("output")),
                 forwards: forwards(&stages, stage),
             });
         }
@@ -126,11 +127,6 @@ impl StandIn {
         }
         nodes
     }
-
-    pub fn sink_edges(&self) -> Vec<String> {
-        let edge = |from: &Operator| Some(format!("{} -> {}", from.name, from.sink.as_ref()?));
-        self.operators.iter().filter_map(edge).collect()
-    }
 }
 
 impl Operator {
@@ -140,21 +136,21 @@ impl Operator {
     }
 }
 
-/// An operator sends the same tuples to all its readers, so a sink beside other readers needs a
-/// filter of its own.
+/// An operator sends the same tuples to all its readers, so a sink beside other readers or sinks
+/// needs a filter of its own.
 fn with_own_stages_for_sinks(measured: &[Stage]) -> Vec<Stage> {
     let mut stages = measured.to_vec();
     for (index, stage) in measured.iter().enumerate() {
-        if let Some(rate) = stage.sink_rate
-            && !stages::readers(measured, index).is_empty()
-        {
-            stages[index].sink_rate = None;
+        if stage.sinks.len() == 1 && stages::readers(measured, index).is_empty() {
+            continue;
+        }
+        for sink in std::mem::take(&mut stages[index].sinks) {
             stages.push(Stage {
                 label: "write".to_string(),
                 parallelism: stage.parallelism,
                 lost: stage.lost,
-                inputs: vec![Input { from: index, rate, shipping: Shipping::Forward }],
-                sink_rate: Some(rate),
+                inputs: vec![Input { from: index, rate: sink.rate, shipping: Shipping::Forward }],
+                sinks: vec![sink],
                 load: Some(0.0),
                 ..Stage::default()
             });
@@ -189,7 +185,7 @@ fn fits(stages: &[Stage], instances: &[u64]) -> bool {
             operators += 1;
             all_instances += own;
         }
-        if stage.sink_rate.is_some() {
+        if stage.sink_rate().is_some() {
             paths_to_sinks += to_one * own;
             operators += 1;
             all_instances += 1;
@@ -215,7 +211,7 @@ fn share_for_pipelines(stages: &[Stage], instances: &[u64]) -> f64 {
     let mut real = 0.0;
     let mut simulated = 0.0;
     for (stage, &instances) in stages.iter().zip(instances) {
-        let rate = stage.sink_rate.unwrap_or(0.0);
+        let rate = stage.sink_rate().unwrap_or(0.0);
         real += rate * stage.lost as f64 / stage.parallelism as f64;
         simulated += rate * lost_instances(stage, instances) as f64 / instances as f64;
     }
@@ -235,7 +231,11 @@ fn kind(stages: &[Stage], flows: &[Flow], index: usize) -> Kind {
         }
     }
     let is_keyed = stages[index].inputs.iter().any(|input| input.shipping == Shipping::Hash);
-    if downstream.iter().any(|later| flows[*later].highest_value.is_some()) {
+    // The cases of a job with several kinds of sink put filters before some of them.
+    let has = |kind| stages.iter().flat_map(|stage| &stage.sinks).any(|sink| sink.kind == kind);
+    let kinds = [SinkKind::Unknown, SinkKind::Transactional, SinkKind::Plain];
+    let is_mixed = kinds.into_iter().filter(|kind| has(*kind)).count() > 1;
+    if is_mixed || downstream.iter().any(|later| flows[*later].highest_value.is_some()) {
         Kind::Filter(flows::VALUES + 1)
     } else if is_keyed && has_one_source(stages, index) {
         Kind::Count
@@ -296,6 +296,7 @@ fn hyphenated(words: &str) -> String {
 mod tests {
     //! These jobs have shapes that the recorded responses of tests/cli/flink_import lack.
 
+    use super::super::sinks::Sink;
     use super::*;
 
     fn source(parallelism: u64, rate: f64) -> Stage {
@@ -309,7 +310,7 @@ mod tests {
     }
 
     fn writing(rate: f64, stage: Stage) -> Stage {
-        Stage { sink_rate: Some(rate), ..stage }
+        Stage { sinks: vec![Sink { kind: SinkKind::Plain, rate }], ..stage }
     }
 
     fn rates(stages: &[Stage]) -> (f64, f64) {
@@ -370,7 +371,7 @@ mod tests {
         let mut stages = vec![source(1, 100.0)];
         stages
             .extend((0..40).map(|from| Stage { state: from as u64, ..keyed(1, &[(from, 100.0)]) }));
-        stages[40].sink_rate = Some(100.0);
+        stages[40] = writing(100.0, stages[40].clone());
         let job = StandIn::new(&stages, true).unwrap();
         assert_eq!(job.operators.len(), 30);
         assert_eq!(job.operators[29].stage.state, 39);

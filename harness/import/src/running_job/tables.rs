@@ -1,6 +1,7 @@
 //! Writes the tables of the scenario that describe the job: its operators and its input.
 
 use super::stand_in::{Kind, Operator, StandIn};
+use crate::flink::Sink;
 use crate::scenario::line;
 use aftermath_core::units::round_up;
 use aftermath_record::words::amount;
@@ -124,8 +125,6 @@ fn capacities(job: &StandIn) -> String {
 fn definitions(job: &StandIn, operator: &Operator, takes_the_rest: bool) -> String {
     let name = &operator.name;
     let mut text = String::new();
-    let mut senders = Vec::new();
-    let mut partitions = Vec::new();
     if let Some(source) = &operator.source {
         let rate = if takes_the_rest {
             String::new()
@@ -133,6 +132,19 @@ fn definitions(job: &StandIn, operator: &Operator, takes_the_rest: bool) -> Stri
             format!(", {}", pace(operator.flow.received))
         };
         text += &format!("{source} = {{ kind = \"source\"{rate} }}\n");
+    }
+    text += &format!("{name} = {}\n", definition(job, operator, operator.kind));
+    if let Some(sink) = &operator.sink {
+        text += &format!("{sink} = {{ kind = \"sink\", from = \"{name}\" }}\n");
+    }
+    text
+}
+
+/// The inline table of an operator, if it has this kind.
+fn definition(job: &StandIn, operator: &Operator, kind: Kind) -> String {
+    let mut senders = Vec::new();
+    let mut partitions = Vec::new();
+    if let Some(source) = &operator.source {
         senders.push(source.as_str());
         partitions.push("forward");
     }
@@ -140,18 +152,34 @@ fn definitions(job: &StandIn, operator: &Operator, takes_the_rest: bool) -> Stri
         senders.push(&job.operators[input.from].name);
         partitions.push(if *is_forwarded { "forward" } else { "key" });
     }
-    let kind = match operator.kind {
+    let kind = match kind {
         Kind::Filter(below) => format!("\"filter\", below = {below}"),
         Kind::Count => "\"count\"".to_string(),
         Kind::Map => "\"map\"".to_string(),
     };
     let from = one_or_list(&senders);
     let partition = one_or_list(&partitions);
-    text += &format!("{name} = {{ kind = {kind}, from = {from}, partition = {partition} }}\n");
-    if let Some(sink) = &operator.sink {
-        text += &format!("{sink} = {{ kind = \"sink\", from = \"{name}\" }}\n");
+    format!("{{ kind = {kind}, from = {from}, partition = {partition} }}")
+}
+
+/// The sinks of the scenario. The operator before one has no other reader, so a case can reduce the
+/// sink to a trickle of 1 %, while the operator keeps its load and its state. A sink without any
+/// output would make the run inconclusive.
+pub fn sinks(job: &StandIn) -> Vec<Sink> {
+    let mut sinks = Vec::new();
+    for operator in &job.operators {
+        let (Some(sink), [measured]) = (&operator.sink, &operator.stage.sinks[..]) else {
+            continue;
+        };
+        let name = &operator.name;
+        let narrow = definition(job, operator, Kind::Filter(2));
+        sinks.push(Sink {
+            edge: format!("{name} -> {sink}"),
+            kind: measured.kind,
+            throttled: format!("\"pipeline.operators.{name}\" = {narrow}"),
+        });
     }
-    text
+    sinks
 }
 
 fn one_or_list(words: &[&str]) -> String {
