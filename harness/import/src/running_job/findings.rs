@@ -4,6 +4,7 @@
 use super::capture::Capture;
 use super::cluster;
 use super::responses::{CheckpointMode, Shipping};
+use super::restore::{Origin, Restore};
 use super::stages::Stage;
 use super::stand_in::{Kind, LOAD_IF_SATURATED, Operator, SATURATED, StandIn};
 use super::storage::Storage;
@@ -26,6 +27,7 @@ pub struct Findings<'f> {
     pub stages: &'f [Stage],
     pub stand_in: &'f StandIn,
     pub storage: &'f Storage,
+    pub restore: &'f Restore,
 }
 
 impl Findings<'_> {
@@ -33,6 +35,7 @@ impl Findings<'_> {
         self.measurements(settings);
         self.sinks(settings);
         self.warnings(settings);
+        self.restore(settings);
         self.guesses(settings);
         self.differences(settings);
     }
@@ -168,19 +171,35 @@ impl Findings<'_> {
         }
     }
 
+    fn restore(&self, settings: &mut Settings) {
+        let speed = size(self.restore.speed);
+        let in_words = |ms: u64| time(ms as f64 * 1e6);
+        let guess = match self.restore.origin {
+            Origin::Timed { bytes, duration } => {
+                return settings.measured(format!(
+                    "The last restart restored {} for each instance in {}, which is {speed} a second.",
+                    size(bytes),
+                    in_words(duration)
+                ));
+            }
+            Origin::TimedWithoutSize { duration } => format!(
+                "the last restart restored for {}, which is {speed} a second if the state was as \
+                 large as today",
+                in_words(duration)
+            ),
+            Origin::Writes => format!(
+                "an instance restores its state as fast as it writes it, at {speed} a second"
+            ),
+            Origin::Usual => format!("{speed} a second for each instance"),
+        };
+        let sentence = format!(
+            "The speed of a restore is a guess: {guess}. If you have timed one, set \
+             storage.restore_bytes_per_s."
+        );
+        settings.assume(sentence);
+    }
+
     fn guesses(&self, settings: &mut Settings) {
-        let speed = size(self.storage.speed());
-        settings.assume(if self.storage.bandwidth.is_some() {
-            format!(
-                "An instance restores its state as fast as it writes it, at {speed} a second. If \
-                 you have timed a restart, set storage.restore_bytes_per_s."
-            )
-        } else {
-            format!(
-                "An instance writes and restores {speed} a second, because the checkpoints do not \
-                 show the speed of the store. If you know it, set both keys in [storage]."
-            )
-        });
         settings.assume(
             "The last minute is typical, and the sources can replay their input as fast as the job \
              reads it. Each instance is as busy as the busiest of its vertex, and has an equal part \

@@ -3,8 +3,8 @@
 //! 1. `api` gets the `responses` and `metrics` from the `server`, or reads them from a folder.
 //! 2. `capture` collects those about one job, and keeps only what `secrets` allows.
 //!    `chain` and `roles` tell from the names of operators what they do.
-//! 3. `stages`, `sinks` and `storage` measure the job and its checkpoints, and `cluster` finds its
-//!    settings and the TaskManager to kill.
+//! 3. `stages`, `sinks`, `storage` and `restore` measure the job and its checkpoints, and `cluster`
+//!    finds its settings and the TaskManager to kill.
 //! 4. `stand_in` and `flows` fit a dataflow to the stages, and `tables` writes it.
 //! 5. `findings` lists what was measured and what was guessed.
 //!
@@ -19,6 +19,7 @@ mod flows;
 mod metrics;
 mod responses;
 mod restarts;
+mod restore;
 mod roles;
 mod secrets;
 #[cfg(feature = "http")]
@@ -37,6 +38,7 @@ use aftermath_tables::diagnostic::{Diagnostic, Diagnostics};
 use api::Api;
 use capture::Capture;
 use findings::Findings;
+use restore::Restore;
 #[cfg(feature = "http")]
 use server::connect;
 use stages::Stage;
@@ -89,6 +91,7 @@ fn translate(api: &Api, capture: &Capture) -> Result<Translated, Diagnostics> {
     let largest_state = stages.iter().map(|stage| stage.state).max().unwrap_or(0);
     let is_saturated = stages.iter().any(|stage| stage.load >= Some(SATURATED));
     let storage = Storage::measure(capture, largest_state, is_saturated);
+    let restore = Restore::measure(capture, &storage);
     let sizes = Sizes { record_bytes: cluster::record_bytes(capture), changed: storage.changed };
 
     let version = Version::parse(&capture.dashboard.version);
@@ -103,7 +106,7 @@ fn translate(api: &Api, capture: &Capture) -> Result<Translated, Diagnostics> {
         is_joined_by_committer: is_connected && !has_shuffle,
         has_idle_worker: Some(cluster::has_slots_for(capture, lost_worker)),
         sinks: tables::sinks(&stand_in),
-        storage: storage.lines(),
+        storage: storage.lines(&restore),
         catch_up: 0,
         credits: 0,
     };
@@ -111,9 +114,9 @@ fn translate(api: &Api, capture: &Capture) -> Result<Translated, Diagnostics> {
     // The length of the stream and the size of its sample follow from the settings, and the
     // settings depend on both. So they are translated twice, and the first account is dropped.
     let mut draft = flink::job(&mut Settings::of_pairs(&api.origin, pairs.clone()), &deployment);
-    let restore = storage.transfer_time(largest_state);
-    let outage = draft.outage + restore;
-    deployment.catch_up = restore + backlog_time(&draft, &stand_in, restore, storage.duration);
+    let restoring = restore.time(largest_state);
+    let outage = draft.outage + restoring;
+    deployment.catch_up = restoring + backlog_time(&draft, &stand_in, restoring, storage.duration);
     draft.outage += deployment.catch_up;
     let stream = Stream::new(&stand_in, draft.seconds(), outage);
 
@@ -123,7 +126,13 @@ fn translate(api: &Api, capture: &Capture) -> Result<Translated, Diagnostics> {
     let record_bytes = sizes.record_bytes.unwrap_or(RECORD_BYTES);
     let credits = flink::credits(&mut settings, version, channels, record_bytes);
     deployment.credits = credits.max(2 * stream.scale);
-    let findings = Findings { capture, stages: &stages, stand_in: &stand_in, storage: &storage };
+    let findings = Findings {
+        capture,
+        stages: &stages,
+        stand_in: &stand_in,
+        storage: &storage,
+        restore: &restore,
+    };
     findings.report(&mut settings);
     let job = flink::job(&mut settings, &deployment);
     let slots = widest.div_ceil(cluster::workers(capture).len().max(1) as u64);

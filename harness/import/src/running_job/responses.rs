@@ -173,6 +173,15 @@ pub struct Checkpoints {
 #[derive(Deserialize, Serialize)]
 pub struct Latest {
     pub completed: Option<Checkpoint>,
+    pub restored: Option<Restored>,
+}
+
+/// The checkpoint from which tasks were last started.
+#[derive(Deserialize, Serialize)]
+pub struct Restored {
+    pub id: u64,
+    pub restore_timestamp: i64,
+    pub is_savepoint: bool,
 }
 
 #[derive(Deserialize, Serialize)]
@@ -216,6 +225,8 @@ pub struct Subtask {
     pub status: State,
     #[serde(rename = "taskmanager-id")]
     pub taskmanager: String,
+    #[serde(rename = "start-time")]
+    pub start_time: Option<i64>,
     pub duration: i64,
     #[serde(rename = "status-duration")]
     pub phases: Option<Phases>,
@@ -223,6 +234,8 @@ pub struct Subtask {
 
 #[derive(Deserialize, Serialize)]
 pub struct Phases {
+    #[serde(rename = "INITIALIZING")]
+    pub initializing: Option<i64>,
     #[serde(rename = "RUNNING")]
     pub running: i64,
 }

@@ -1,18 +1,18 @@
 //! Estimates the speed of the checkpoint store from the history of checkpoints.
 //!
-//! Flink reports how long a checkpoint took and how much it wrote. The speed of a restore shows only
-//! in a failure, so it is always a guess.
+//! Flink reports how long a checkpoint took and how much it wrote. `restore` has the speed of reads.
 
 use super::capture::Capture;
 use super::responses::{Checkpoint, State};
+use super::restore::{Origin, Restore};
 use super::tables::size;
 use crate::scenario::{line, time};
 
-/// The time of a smaller write says little about the bandwidth.
-const LARGE_WRITE: u64 = 10_000_000;
+/// The time to write or to read fewer bytes says little about the bandwidth.
+pub const LARGE_STATE: u64 = 10_000_000;
 /// What a remote store is taken to have, in ms and in bytes per second.
 const USUAL_LATENCY: u64 = 50;
-const USUAL_BANDWIDTH: u64 = 100_000_000;
+pub const USUAL_BANDWIDTH: u64 = 100_000_000;
 /// Checkpoints that write less of the state than this are incremental.
 const INCREMENTAL_BELOW: f64 = 0.99;
 
@@ -52,34 +52,32 @@ impl Storage {
         if has_back_pressure {
             return storage;
         }
-        if written >= LARGE_WRITE {
+        if written >= LARGE_STATE {
             storage.latency = USUAL_LATENCY.min(duration / 2).max(1);
             let writing = duration.saturating_sub(storage.latency).max(1);
             storage.bandwidth = Some(written.saturating_mul(1_000) / writing);
         } else {
-            storage.latency = duration.saturating_sub(written * 1_000 / USUAL_BANDWIDTH).max(1);
+            // A simulated checkpoint waits for the store twice: for its parts, and then for its
+            // pointer. Flink's duration lacks the second wait, which is a usual one.
+            let waiting = duration.saturating_sub(written * 1_000 / USUAL_BANDWIDTH).max(1);
+            storage.latency = (waiting + waiting.min(USUAL_LATENCY)) / 2;
         }
         storage
     }
 
-    /// Bytes per second for each instance.
-    pub fn speed(&self) -> u64 {
-        self.bandwidth.unwrap_or(USUAL_BANDWIDTH).max(1)
-    }
-
-    /// The time to write or to read a state of so many bytes, ms.
-    pub fn transfer_time(&self, bytes: u64) -> u64 {
-        self.latency + bytes.saturating_mul(1_000) / self.speed()
-    }
-
     /// The lines of `[storage]`.
-    pub fn lines(&self) -> String {
-        let speed = format!("\"{}\"", size(self.speed()));
-        let origin =
+    pub fn lines(&self, restore: &Restore) -> String {
+        let speed = |bytes_per_s: u64| format!("\"{}\"", size(bytes_per_s.max(1)));
+        let of_writes =
             if self.bandwidth.is_some() { "as in the last checkpoints" } else { "a guess" };
+        let of_reads = match restore.origin {
+            Origin::Timed { .. } => "as in the last restart",
+            Origin::TimedWithoutSize { .. } | Origin::Writes | Origin::Usual => "a guess",
+        };
+        let bandwidth = speed(self.bandwidth.unwrap_or(USUAL_BANDWIDTH));
         line("latency", &time(self.latency), "of the folder with the checkpoints")
-            + &line("bandwidth_bytes_per_s", &speed, origin)
-            + &line("restore_bytes_per_s", &speed, "a guess")
+            + &line("bandwidth_bytes_per_s", &bandwidth, of_writes)
+            + &line("restore_bytes_per_s", &speed(restore.speed), of_reads)
     }
 }
 
