@@ -45,6 +45,7 @@ mod overrides;
 mod pace;
 pub mod parameter;
 mod pipeline;
+pub mod real_job;
 pub mod recipes;
 pub mod regions;
 mod rescale;

@@ -102,6 +102,7 @@ impl Reader<'_> {
             plant: settings.text("plant").and_then(planted_bugs::find),
             swarm,
             system,
+            real_job: settings.read("real_job").unwrap_or_default(),
         };
         let config = sample::of(settings, config);
         sources::check(settings, &config);

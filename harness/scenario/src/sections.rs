@@ -7,6 +7,7 @@ pub use aftermath_input::{Malformed, TUPLES_MAX};
 use crate::application_sections::{InputTable, OutputTable, ServerEntry};
 use crate::expect::Expect;
 use crate::fault_table::FaultConfig;
+use crate::real_job::RealJob;
 use crate::swarm::Drawn;
 use crate::system::System;
 use crate::values::{
@@ -122,6 +123,8 @@ pub struct Run {
     pub plant: Option<BugName>,
     /// The name, version and timeouts of the system, for the comparison of systems in reports.
     pub system: Option<System>,
+    /// The real job that a dataflow stands for: its size, and notes on what was guessed about it.
+    pub real_job: RealJob,
     /// The dataflow.
     #[schemars(required, extend("x-instead" = ["service", "engine", "nodes", "servers", "inputs", "outputs"]))]
     pub pipeline: Option<Pipeline>,

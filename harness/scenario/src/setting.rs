@@ -26,8 +26,8 @@ const TOLD: [&str; 11] = [
 ];
 
 /// By section of a scenario, its keys with their values as scenarios write them; of each fault, all
-/// of them in one line. `top` are keys that are in no section. Strategy, options, planted bug
-/// and system are told elsewhere. `folder` is the scenario's: a recorded stream is named from there, as its
+/// of them in one line. `top` are keys that are in no section. Strategy, options, planted bug,
+/// system and real job are told elsewhere. `folder` is the scenario's: a recorded stream is named from there, as its
 /// author did, or by its name alone if that would be the path on some computer.
 pub fn setting(config: &RunConfig, folder: &Path) -> BTreeMap<String, Vec<String>> {
     by_section(keys(config, |file| named(file, folder), &TOLD))
@@ -175,7 +175,7 @@ fn by_section(run: Map<String, Value>) -> BTreeMap<String, Vec<String>> {
     let mut all: BTreeMap<_, Vec<_>> = BTreeMap::new();
     for (name, value) in run {
         match (name.as_str(), value) {
-            ("strategy" | "mixture" | "plant" | "system", _) => {}
+            ("strategy" | "mixture" | "plant" | "system" | "real_job", _) => {}
             ("fault", Value::Array(faults)) => {
                 all.insert(name, faults.iter().map(|fault| lines(fault).join(", ")).collect());
             }

@@ -154,6 +154,7 @@ pub(super) fn keys(
         drain_within: config.drain_within_ns.map(Time),
         memory_limit_mb: config.memory_limit_mb,
         system: config.system.clone(),
+        real_job: config.real_job.clone(),
         plant: planted_bugs::ALL
             .iter()
             .find(|bug| Some(bug.bug) == config.plant)

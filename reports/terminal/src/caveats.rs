@@ -1,8 +1,8 @@
 //! The words for [`Conditions`]. Every format shows these sentences. A table gets each one once,
 //! after the names of the rows that it is about.
 
-use crate::engine_notes;
 use crate::grid::clean;
+use crate::{engine_notes, real_job};
 use aftermath_record::format::conditions::{
     Checkpoints, Conditions, HeldBack, Loss, Overload, Reader, Restarts, TimeoutInReach,
 };
@@ -46,7 +46,8 @@ const UNBOUNDED: &str =
 
 /// The sentences about one run.
 pub fn of_run(conditions: &Conditions) -> Vec<String> {
-    SENTENCES.iter().filter_map(|sentence| sentence(conditions, false)).collect()
+    let own = SENTENCES.iter().filter_map(|sentence| sentence(conditions, false));
+    conditions.notes.iter().cloned().chain(own).collect()
 }
 
 /// The sentences below a table of these rows, which are of one scenario.
@@ -83,7 +84,7 @@ fn of_conditions(rows: &[Row], shown: &[Conditions]) -> Vec<String> {
         let is_of_all = about.len() == rows.len();
         Some(if is_of_all { text } else { format!("{}: {text}", names(&about, rows)) })
     };
-    SENTENCES.iter().filter_map(of_kind).collect()
+    real_job::notes(rows).into_iter().chain(SENTENCES.iter().filter_map(of_kind)).collect()
 }
 
 /// Names the options that the label of a row leaves out.

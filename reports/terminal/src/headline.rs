@@ -31,7 +31,10 @@ pub fn headline(rows: &[Row]) -> (String, Option<String>) {
     if rows.iter().any(|row| row.history.is_some()) {
         return crate::history_summary::headline(rows);
     }
-    let (first, further) = outcome_sentences(rows);
+    let (mut first, mut further) = outcome_sentences(rows);
+    if let Some(downtime) = crate::real_job::headline(rows) {
+        further.insert(0, std::mem::replace(&mut first, downtime));
+    }
     let most = rows.iter().max_by_key(|row| row[Quantity::Refused].total);
     let rejected = most.and_then(|row| {
         Some(format!("{}: {} of inputs were rejected.", row.label(), row.rejected_share()?))

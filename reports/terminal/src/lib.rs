@@ -41,6 +41,7 @@ pub mod history_summary;
 pub mod operations;
 pub mod outputs;
 pub mod phases;
+mod real_job;
 pub mod remarks;
 pub mod screen;
 pub mod sequence;

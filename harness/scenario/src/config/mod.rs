@@ -174,6 +174,8 @@ pub struct RunConfig {
     pub swarm: Option<Swarm>,
     /// How the comparison of systems names it.
     pub system: Option<super::system::System>,
+    /// The job that it stands for, whose totals are reported.
+    pub real_job: super::real_job::RealJob,
 }
 
 /// Another parallelism of an operator during the run.

@@ -34,6 +34,7 @@ pub fn conditions(case: &Comparison, observed: &Guarantee) -> Conditions {
     let is_bounded = observed.memory_bounded.unwrap_or_else(|| !claims_unbounded(reference));
     Conditions {
         input_too_short: false,
+        notes: Vec::new(),
         deduplicating_reader: deduplicating_reader(case).filter(|_| !observed.duplicates),
         without_fault,
         checkpoint_timeouts: timeouts,

@@ -11,6 +11,7 @@
 //! | Did a fault have an effect? | [`impact`] |
 //! | How long did recovery take? | [`metrics`] |
 //! | When can a fault explain an error? | [`outages`] |
+//! | What are the totals of the job that was imported? | `real_job` |
 //! | What does a sample of the keys stand for? | `sample` |
 //! | At which limit was a run ended? | [`stopped`] |
 //! | Could a transaction have timed out? | `timeout_in_reach` |
@@ -25,6 +26,7 @@ pub mod failovers;
 pub mod impact;
 pub mod metrics;
 pub mod outages;
+mod real_job;
 pub mod record;
 mod sample;
 pub mod stopped;

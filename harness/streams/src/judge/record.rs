@@ -10,6 +10,7 @@ use crate::judge::metrics::planned_stop::planned_stop;
 use crate::judge::metrics::rescaling::rescaling;
 use crate::judge::metrics::source_lag::{Standstill, source_lag};
 use crate::judge::metrics::stream_length::tuples_needed;
+use crate::judge::real_job;
 use crate::judge::sample::{scale_counts, time_error_ppm};
 use crate::judge::timeout_in_reach::timeout_in_reach;
 use crate::world::run::RunLog;
@@ -91,6 +92,7 @@ pub fn record_with(
     measured.conditions.time_error_ppm = time_error_ppm(config, reference, &measured.faults);
     measured.conditions.timeout_in_reach = timeout_in_reach(run, reference, &measured.faults);
     scale_counts(&mut measured, config.scale);
+    real_job::apply(&mut measured, &config.real_job);
     build(description, measured, verdict.findings)
 }
 

@@ -8,6 +8,9 @@ use std::collections::BTreeSet;
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Conditions {
+    /// The sentences of `real_job.notes`, such as the guesses of an import.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub notes: Vec<String>,
     /// The value of `sink.reads`, if duplicates would show without that reader.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub deduplicating_reader: Option<Reader>,

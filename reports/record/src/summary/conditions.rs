@@ -5,6 +5,11 @@ use crate::format::conditions::Conditions;
 impl Conditions {
     /// Adds the conditions of another run, and keeps the worse of each.
     pub fn merge(&mut self, other: &Conditions) {
+        for note in &other.notes {
+            if !self.notes.contains(note) {
+                self.notes.push(note.clone());
+            }
+        }
         self.deduplicating_reader = self.deduplicating_reader.or(other.deduplicating_reader);
         self.without_fault = self.without_fault.max(other.without_fault);
         if other.overload > self.overload {

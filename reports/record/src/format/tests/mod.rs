@@ -59,6 +59,7 @@ fn full() -> Vec<Record> {
         claim_status: Some(record.status),
     });
     record.conditions = Conditions {
+        notes: vec!["a guess".to_owned()],
         pipelined_regions: Some(2),
         skipped_checkpoints: true,
         deduplicating_reader: Some(Reader::Idempotent),
