@@ -92,12 +92,17 @@ impl Engine {
             damage::warn_of_lookalikes(&mut settings);
             settings.warn_if_nothing_was_used();
         }
-        settings.assume(match stand_in.rate() {
-            1 => "The job counts one input a second.".to_string(),
-            rate => format!("The job counts {rate} inputs a second."),
-        });
+        let counting = match stand_in.rate() {
+            1 => "The job counts one input a second".to_string(),
+            rate => format!("The job counts {rate} inputs a second"),
+        };
+        settings.guess(format!(
+            "{counting}. It stands in for yours, whose duplicates grow with its rate, and whose \
+             downtime grows with its state."
+        ));
+        let tables = stand_in.tables() + &scenario::real_job(&settings.notes, "");
         let account = settings.account()?;
-        let scenario = stand_in.job.write(&account, &stand_in.tables());
+        let scenario = stand_in.job.write(&account, &tables);
         Ok(Translated { scenario, application, account })
     }
 }

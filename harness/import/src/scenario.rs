@@ -64,6 +64,15 @@ pub fn quoted(text: &str) -> String {
     toml::Value::from(text).to_string()
 }
 
+/// The table `[real_job]`, with these lines after its notes.
+pub fn real_job(notes: &[String], sizes: &str) -> String {
+    let notes: String = notes.iter().map(|note| format!("    {},\n", quoted(note))).collect();
+    format!(
+        "\n# Every table of results repeats these notes. Delete one when you have settled it.\n\
+         [real_job]\nnotes = [\n{notes}]\n{sizes}"
+    )
+}
+
 impl Job {
     /// The fault is stepped through one interval from this time on, after the first two intervals.
     fn first_fault(&self) -> u64 {
@@ -76,7 +85,7 @@ impl Job {
         (last_fault + self.outage + 4 * self.interval).div_ceil(SECOND) + 5
     }
 
-    /// `tables` are `[pipeline]` and `[input]`.
+    /// `tables` are `[pipeline]`, `[input]` and `[real_job]`.
     pub fn write(&self, account: &str, tables: &str) -> String {
         let Job { about, strategy, settings, .. } = self;
         let comments: String = account.lines().map(|line| format!("# {line}\n")).collect();

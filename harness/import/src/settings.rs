@@ -29,6 +29,8 @@ pub struct Settings<'s> {
     /// The values that were read as a number, a duration or a known word, by their keys.
     parsed: BTreeMap<String, String>,
     account: Account,
+    /// The sentences of the account that must also stand below every table of results.
+    pub notes: Vec<String>,
     errors: Vec<Diagnostic>,
 }
 
@@ -42,6 +44,7 @@ impl<'s> Settings<'s> {
             entries: Vec::new(),
             parsed: BTreeMap::new(),
             account: Account::default(),
+            notes: Vec::new(),
             errors: Vec::new(),
         }
     }
@@ -255,6 +258,20 @@ impl<'s> Settings<'s> {
 
     pub fn assume(&mut self, what: impl Into<String>) {
         self.account.assumed.push(what.into());
+    }
+
+    /// An assumption on which the numbers rest, so that the results repeat it.
+    pub fn guess(&mut self, what: impl Into<String>) {
+        let what = what.into();
+        self.notes.push(what.clone());
+        self.assume(what);
+    }
+
+    /// A warning about the numbers, so that the results repeat it.
+    pub fn caution(&mut self, what: impl Into<String>) {
+        let what = what.into();
+        self.notes.push(what.clone());
+        self.warn(what);
     }
 
     pub fn measured(&mut self, what: impl Into<String>) {

@@ -217,17 +217,19 @@ fn buffer(settings: &mut Settings, interval: u64) -> u64 {
 
 fn replacement(settings: &mut Settings, has_idle_worker: Option<bool>) -> u64 {
     let guess = written(REPLACEMENT);
-    settings.assume(match has_idle_worker {
-        Some(true) => "The deployment has an idle TaskManager, which takes over at once.".to_string(),
-        Some(false) => format!(
+    match has_idle_worker {
+        Some(true) => {
+            settings.assume("The deployment has an idle TaskManager, which takes over at once.");
+        }
+        Some(false) => settings.guess(format!(
             "No TaskManager is idle, and a new one takes {guess} to start. That is a guess: measure \
              it, and set strategy.replacement."
-        ),
-        None => format!(
+        )),
+        None => settings.guess(format!(
             "An idle TaskManager takes over at once. Flink keeps none by default: if you have none, \
              set strategy.replacement to the time that a new one takes to start, such as {guess}."
-        ),
-    });
+        )),
+    }
     if has_idle_worker == Some(false) { REPLACEMENT } else { 0 }
 }
 

@@ -1,7 +1,6 @@
 //! What the responses say about a job's settings and its TaskManagers.
 
 use super::capture::{Capture, running};
-use super::metrics::{BYTES_RECEIVED, RECEIVED};
 use super::responses::CheckpointMode;
 use super::restarts;
 use crate::durations;
@@ -118,12 +117,4 @@ pub fn has_slots_for(capture: &Capture, lost_worker: &str) -> bool {
         }
     }
     free >= u64::from(needed)
-}
-
-/// The mean size of the records that cross the network, bytes.
-pub fn record_bytes(capture: &Capture) -> Option<u64> {
-    let total =
-        |id: &str| capture.metrics.iter().filter_map(|metrics| metrics.sum(id)).sum::<f64>();
-    let records = total(RECEIVED.count);
-    (records > 0.0).then(|| (total(BYTES_RECEIVED) / records).round().clamp(1.0, 1e9) as u64)
 }

@@ -2,13 +2,13 @@
 //! the job.
 
 use super::capture::Capture;
-use super::cluster;
 use super::responses::{CheckpointMode, Shipping};
 use super::restore::{Origin, Restore};
-use super::stages::Stage;
+use super::stages::{self, Stage};
 use super::stand_in::{Kind, LOAD_IF_SATURATED, Operator, SATURATED, StandIn};
-use super::storage::Storage;
+use super::storage::{LARGE_STATE, Storage};
 use super::tables::size;
+use super::{RECORD_BYTES, cluster};
 use crate::flink::SinkKind;
 use crate::settings::Settings;
 use aftermath_record::words::{amount, plural, time};
@@ -69,38 +69,38 @@ impl Findings<'_> {
             settings
                 .measured(format!("The output of {names} has no committer, so no transactions."));
             if of_kind(SinkKind::Transactional).is_some() {
-                settings.warn(format!(
+                settings.caution(format!(
                     "The job is not exactly once, because {names} writes without transactions. \
                      Each case is about one kind of sink."
                 ));
             }
         }
         if let Some(names) = of_kind(SinkKind::Unknown) {
-            settings.assume(format!(
+            settings.guess(format!(
                 "Flink does not show whether the sink of {names} has transactions. Only one half \
                  of the cases applies to it."
             ));
         }
         if let Some(names) = self.named(|stage| stage.is_sink_guessed) {
-            settings.warn(format!(
+            settings.caution(format!(
                 "No sink was found in {names}, so each input there is taken for an output."
             ));
         }
         if let Some(names) = self.named(|stage| self.may_get_no_rows(stage)) {
-            settings.warn(format!(
+            settings.caution(format!(
                 "The sink of {names} gets only a few records for each checkpoint. If those are \
                  commit messages, the sink is not understood, and the numbers are not those of \
                  your rows."
             ));
         }
         if let Some(names) = self.named(|stage| stage.has_namesakes) {
-            settings.warn(format!(
+            settings.caution(format!(
                 "Several sinks in {names} have the same name, and Flink reports only one of them. \
                  Each is guessed to have that rate."
             ));
         }
         if self.stages.iter().any(|stage| stage.writes_file_table) {
-            settings.assume(
+            settings.guess(
                 "A file table shows its rows at each checkpoint, as with Parquet or compaction. \
                  With CSV or JSON, they also wait until sink.rolling-policy closes their file.",
             );
@@ -121,7 +121,7 @@ impl Findings<'_> {
 
     fn warnings(&self, settings: &mut Settings) {
         if let Some(names) = self.named(|stage| stage.load >= Some(SATURATED)) {
-            settings.warn(format!(
+            settings.caution(format!(
                 "The job has no time to spare in {names}. If that is usual, it never catches up \
                  after a failure. The scenario assumes a load of {}, so its recovery times say \
                  nothing about your job.",
@@ -129,7 +129,7 @@ impl Findings<'_> {
             ));
         }
         if let Some(names) = self.named(|stage| stage.has_window) {
-            settings.warn(format!(
+            settings.caution(format!(
                 "The windows in {names} are simulated as a steady output at their mean rate. That \
                  gives the mean of the duplicates. A real failure repeats the results of whole \
                  windows or none, and delays them only if a window closes during the outage."
@@ -137,34 +137,34 @@ impl Findings<'_> {
         }
         let gap = self.stand_in.widest() as f64 / self.stand_in.output_rate();
         if gap > GAP_MAX {
-            settings.warn(format!(
+            settings.caution(format!(
                 "An instance has an output only every {}, so the downtime can be that much shorter \
                  than the time for which the job stands still.",
                 time(gap * 1e9)
             ));
         }
         if self.capture.is_old(&self.capture.metrics) {
-            settings.warn(
+            settings.caution(
                 "The JobManager's metrics were more than 30 s old, so rates and loads may be out of \
                  date. Import the job again.",
             );
         }
         let latest = self.capture.checkpoints.latest.completed.as_ref();
         if latest.is_some_and(|latest| latest.size.checkpointed_size.is_none()) {
-            settings.warn(
+            settings.caution(
                 "This version of Flink reports only what a checkpoint wrote. If checkpoints are \
                  incremental, the state is larger: correct pipeline.state_bytes.",
             );
         }
         let has_count = self.stand_in.operators.iter().any(|operator| operator.kind == Kind::Count);
         if self.capture.checkpoint_config.mode == CheckpointMode::AtLeastOnce && !has_count {
-            settings.warn(
+            settings.caution(
                 "With AT_LEAST_ONCE checkpoints, the job's state can count an input twice. No \
                  operator of the scenario counts, so it reports no wrong values.",
             );
         }
         if cluster::restart_settings(self.capture).is_none() {
-            settings.warn(
+            settings.caution(
                 "The job's restart strategy could not be read, so that of the cluster is used. \
                  Check strategy.restart.",
             );
@@ -196,7 +196,12 @@ impl Findings<'_> {
             "The speed of a restore is a guess: {guess}. If you have timed one, set \
              storage.restore_bytes_per_s."
         );
-        settings.assume(sentence);
+        // A small state is restored in no time at any usual speed.
+        if self.stages.iter().any(|stage| stage.state >= LARGE_STATE) {
+            settings.guess(sentence);
+        } else {
+            settings.assume(sentence);
+        }
     }
 
     fn guesses(&self, settings: &mut Settings) {
@@ -206,8 +211,16 @@ impl Findings<'_> {
              of its state.",
         );
         if let Some(names) = self.named(|stage| stage.load.is_none() && stage.input_rate() > 0.0) {
-            settings
-                .assume(format!("Flink measures no busy time in {names}, which takes none here."));
+            settings.guess(format!(
+                "Flink measures no busy time in {names}, which takes none here, so the job may \
+                 catch up more slowly."
+            ));
+        }
+        if stages::record_bytes(self.stages).is_none() {
+            settings.guess(format!(
+                "The metrics do not show the size of a record, so {RECORD_BYTES} bytes are a guess. \
+                 The overhead as a share of the data rests on it: set sizes.tuple."
+            ));
         }
         let operators = &self.stand_in.operators;
         let has_rescale = operators.iter().any(|operator| {
@@ -216,7 +229,7 @@ impl Findings<'_> {
         });
         if has_rescale {
             settings
-                .assume("An edge that rescales connects all instances, so more of them restart.");
+                .guess("An edge that rescales connects all instances, so more of them restart.");
         }
     }
 
@@ -224,7 +237,7 @@ impl Findings<'_> {
         if self.stand_in.is_narrowed {
             settings.assume(
                 "Fewer instances stand for those of the job. Each has the load and the state of a \
-                 real one, so times and counts hold for the job, and totals of storage do not.",
+                 real one, so times and counts hold for the job, and [real_job] scales the totals.",
             );
         }
         if self.stand_in.is_merged {
@@ -238,7 +251,7 @@ impl Findings<'_> {
         if (simulated / real - 1.0).abs() > DIFFERENCE_MAX {
             settings.assume(format!(
                 "The scenario reads {} inputs a second in the place of {}, so that it repeats as \
-                 many outputs as the job. Its counts of inputs, such as a backlog, differ as much.",
+                 many outputs as the job. [real_job] scales its backlog and its traffic.",
                 amount(simulated),
                 amount(real)
             ));

@@ -32,7 +32,7 @@ mod tables;
 
 use super::Translated;
 use super::flink::{self, Deployment, Version};
-use super::scenario::Job;
+use super::scenario::{self, Job};
 use super::settings::Settings;
 use aftermath_tables::diagnostic::{Diagnostic, Diagnostics};
 use api::Api;
@@ -92,7 +92,7 @@ fn translate(api: &Api, capture: &Capture) -> Result<Translated, Diagnostics> {
     let is_saturated = stages.iter().any(|stage| stage.load >= Some(SATURATED));
     let storage = Storage::measure(capture, largest_state, is_saturated);
     let restore = Restore::measure(capture, &storage);
-    let sizes = Sizes { record_bytes: cluster::record_bytes(capture), changed: storage.changed };
+    let sizes = Sizes { record_bytes: stages::record_bytes(&stages), changed: storage.changed };
 
     let version = Version::parse(&capture.dashboard.version);
     let pairs = cluster::settings(capture, version, storage.changed.is_some());
@@ -135,10 +135,13 @@ fn translate(api: &Api, capture: &Capture) -> Result<Translated, Diagnostics> {
     };
     findings.report(&mut settings);
     let job = flink::job(&mut settings, &deployment);
-    let slots = widest.div_ceil(cluster::workers(capture).len().max(1) as u64);
+    let workers = cluster::workers(capture).len().max(1);
+    let slots = widest.div_ceil(workers as u64);
     let application = flink::application::write(&settings, &job, widest, slots);
+    let real_sizes = tables::real_sizes(&stand_in, &stages, workers);
+    let real_job = scenario::real_job(&settings.notes, &real_sizes);
     let account = settings.account()?;
-    let scenario = job.write(&account, &tables::write(&stand_in, &stream, &sizes));
+    let scenario = job.write(&account, &(tables::write(&stand_in, &stream, &sizes) + &real_job));
     Ok(Translated { scenario, application, account })
 }
 

@@ -3,7 +3,7 @@
 //! A stage is one vertex of Flink's graph, which is a chain of operators that run in one thread.
 
 use super::capture::{Capture, WINDOW_MARK, running};
-use super::metrics::{BUSY, Flow, Metrics, RECEIVED, SENT};
+use super::metrics::{BUSY, BYTES_RECEIVED, Flow, Metrics, RECEIVED, SENT};
 use super::responses::{Shipping, Subtask};
 use super::roles::Role;
 use super::sinks::{self, Sink};
@@ -33,6 +33,8 @@ pub struct Stage {
     /// The state of one instance, bytes.
     pub state: u64,
     pub has_window: bool,
+    /// The bytes and the number of all records that it got over the network, if Flink reports both.
+    pub received: Option<(f64, f64)>,
 }
 
 #[derive(Clone)]
@@ -75,6 +77,14 @@ pub fn is_connected(stages: &[Stage]) -> bool {
     has_shuffle(stages) || stages.iter().any(|stage| stage.is_joined_by_committer)
 }
 
+/// The mean size of the records that cross the network, if the metrics show it, bytes.
+pub fn record_bytes(stages: &[Stage]) -> Option<u64> {
+    let received = stages.iter().filter_map(|stage| stage.received);
+    let counted = received.filter(|(bytes, records)| *bytes > 0.0 && *records > 0.0);
+    let (bytes, records) = counted.reduce(|total, own| (total.0 + own.0, total.1 + own.1))?;
+    Some((bytes / records).round().clamp(1.0, 1e9) as u64)
+}
+
 /// Measures the stages, upstream first. `None`: the plan does not fit the list of vertices.
 pub fn measure(capture: &Capture, lost_worker: &str) -> Option<Vec<Stage>> {
     let mut stages: Vec<Stage> = Vec::new();
@@ -103,6 +113,7 @@ pub fn measure(capture: &Capture, lost_worker: &str) -> Option<Vec<Stage>> {
             load: meter.metrics.max(BUSY).map(|busy| (busy / 1e3).min(1.0)),
             state: size.state_size / parallelism,
             has_window,
+            received: meter.metrics.sum(BYTES_RECEIVED).zip(meter.metrics.sum(RECEIVED.count)),
             ..Stage::default()
         });
         meters.push(meter);

@@ -31,6 +31,8 @@ pub struct StandIn {
     pub is_narrowed: bool,
     /// Whether some of its operators stand for several stages.
     pub is_merged: bool,
+    /// The share of the job's output rate that it has; see [`share_for_pipelines`].
+    pub output_share: f64,
 }
 
 pub struct Operator {
@@ -71,11 +73,11 @@ impl StandIn {
         let mut choices = widths.map(|width| narrowed(&stages, width, widest));
         let instances = choices.find(|instances| fits(&stages, instances))?;
 
-        let mut output_rate: f64 = stages.iter().filter_map(|stage| stage.sink_rate()).sum();
-        if restarts_regions && !stages::is_connected(measured) {
-            output_rate *= share_for_pipelines(&stages, &instances);
-        }
-        let flows = flows::fit(&stages, output_rate);
+        let output_rate: f64 = stages.iter().filter_map(Stage::sink_rate).sum();
+        let has_pipelines = restarts_regions && !stages::is_connected(measured);
+        let output_share =
+            if has_pipelines { share_for_pipelines(&stages, &instances) } else { 1.0 };
+        let flows = flows::fit(&stages, output_rate * output_share);
         let mut names = Names::default();
         let mut operators = Vec::new();
         for (index, stage) in stages.iter().enumerate() {
@@ -94,7 +96,7 @@ impl StandIn {
             });
         }
         let is_narrowed = operators.iter().any(|each| each.instances < each.stage.parallelism);
-        Some(StandIn { operators, is_narrowed, is_merged: stages.len() < unmerged })
+        Some(StandIn { operators, is_narrowed, is_merged: stages.len() < unmerged, output_share })
     }
 
     /// Simulated tuples per second from all sources.

@@ -1,5 +1,7 @@
 //! Writes the tables of the scenario that describe the job: its operators and its input.
 
+use super::RECORD_BYTES;
+use super::stages::Stage;
 use super::stand_in::{Kind, Operator, StandIn};
 use crate::flink::Sink;
 use crate::scenario::line;
@@ -20,6 +22,7 @@ const KEYS_PER_INSTANCE: u64 = 500;
 const SCALE_MAX: u64 = 500_000;
 const KEYS_MAX: u64 = 1_000_000_000;
 const CAPACITY_MAX: f64 = 1e9;
+const PERCENT_MAX: f64 = 1e9;
 
 /// A lower rate per second is written as the time between two tuples, which needs no rounding.
 const WHOLE_RATE_MIN: f64 = 100.0;
@@ -94,10 +97,29 @@ pub fn write(job: &StandIn, stream: &Stream, sizes: &Sizes) -> String {
     text += &format!("{}\n", pace(job.input_rate()));
     text += &line("scale", &scale.to_string(), "simulates 1 key in N");
     text += "\n[sizes]\n";
-    if let Some(bytes) = sizes.record_bytes {
-        text += &line("tuple", &bytes.to_string(), "the mean size of a record");
-    }
+    text += &match sizes.record_bytes {
+        Some(bytes) => line("tuple", &bytes.to_string(), "the mean size of a record"),
+        None => line("tuple", &RECORD_BYTES.to_string(), "a guess"),
+    };
     text + &line("entry", "1", "the state is all in state_bytes")
+}
+
+/// The lines of `[real_job]` with which results have the totals of the measured `stages`.
+pub fn real_sizes(job: &StandIn, stages: &[Stage], machines: usize) -> String {
+    // An instance without state counts as one byte, so that a stateless job has a ratio too.
+    let total = |instances: u64, stage: &Stage| instances as f64 * stage.state.max(1) as f64;
+    let real_state: f64 = stages.iter().map(|stage| total(stage.parallelism, stage)).sum();
+    let state: f64 = job.operators.iter().map(|each| total(each.instances, &each.stage)).sum();
+    let input = stages.iter().map(|stage| stage.source_rate).sum::<f64>() / job.input_rate();
+    let percent = |ratio: f64| (ratio * 100.0).round().clamp(1.0, PERCENT_MAX).to_string();
+    let mut text = line("machines", &machines.to_string(), "its TaskManagers");
+    text += &line("state_percent", &percent(real_state / state), "of the simulated state");
+    text += &line("input_percent", &percent(input), "of the simulated input");
+    if job.output_share != 1.0 {
+        let backlog = percent(input * job.output_share);
+        text += &line("backlog_percent", &backlog, "only the lost pipelines fall behind");
+    }
+    text
 }
 
 /// The tables that give each operator its load.
