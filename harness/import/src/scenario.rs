@@ -12,8 +12,10 @@ pub struct Job {
     pub strategy: &'static str,
     /// Of checkpoints or commits.
     pub interval: u64,
-    /// No failure stops the job for longer.
+    /// No failure of a worker stops the job for longer.
     pub outage: u64,
+    /// By how much another failure can exceed that.
+    pub further_outage: u64,
     /// The tables between `[input]` and the cases.
     pub settings: String,
     pub cases: Vec<Case>,
@@ -26,6 +28,8 @@ pub struct Case {
     pub guarantee: Guarantee,
     /// The fault's kind with its target, after any lines of comment.
     pub fault: String,
+    /// For how long the fault lasts; `None` if the job has to recover without its target.
+    pub lasts: Option<u64>,
 }
 
 /// What a case demands of the output.
@@ -82,7 +86,7 @@ impl Job {
     /// The length of the stream, which leaves the job time to recover.
     pub fn seconds(&self) -> u64 {
         let last_fault = self.first_fault() + self.interval.max(SECOND);
-        (last_fault + self.outage + 4 * self.interval).div_ceil(SECOND) + 5
+        (last_fault + self.outage + self.further_outage + 4 * self.interval).div_ceil(SECOND) + 5
     }
 
     /// `tables` are `[pipeline]`, `[input]` and `[real_job]`.
@@ -99,7 +103,7 @@ impl Job {
     }
 
     fn case(&self, case: &Case) -> String {
-        let Case { name, set, guarantee, fault } = case;
+        let Case { name, set, guarantee, fault, lasts } = case;
         let mut text = format!("\n[[case]]\nname = \"{name}\"\n");
         if !set.is_empty() {
             text += &format!("set = {{ {} }}\n", set.join(", "));
@@ -109,7 +113,7 @@ impl Job {
             Guarantee::AtLeastOnce => "expect = { lost = 0 }\n",
         };
         let from = time(self.first_fault());
-        let lasts = time(self.outage + self.interval);
+        let lasts = time(lasts.unwrap_or(self.outage + self.interval));
         text + &format!(
             "\n[[case.fault]]\n{fault}\nat = {{ stepped_from = {from}, any_instance = true }}\n\
              for = {lasts}\n"

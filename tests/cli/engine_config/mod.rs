@@ -125,7 +125,7 @@ fn keys_that_are_not_modelled_are_named_and_no_secret_is_copied() {
     let flink = "high-availability.type: hunter2\ns3.secret-key: hunter2\n\"task.cancellation.hunter2\": 1\n";
     let streams = "application.id=hunter2\nsasl.jaas.config=a \\\n password=hunter2\ngroup.instance.id=hunter2";
     for (engine, file, text, named) in [
-        ("flink", "config.yaml", flink, "high-availability: no case fails the JobManager"),
+        ("flink", "config.yaml", flink, "task.cancellation: tasks stop at once"),
         ("kafka-streams", "a.properties", streams, "group.instance.id: the failed instance"),
     ] {
         let (ran, scenario) = init(engine, file, text);

@@ -1,7 +1,9 @@
-//! Translates Flink's settings into those of a scenario, and into cases in which a TaskManager fails.
+//! Translates Flink's settings into those of a scenario, and into cases in which a TaskManager or
+//! the JobManager fails.
 
+use super::job_manager::{self, Loss};
 use super::version::Version;
-use super::{checkpoints, files, restarts};
+use super::{checkpoints, restarts};
 use crate::durations::{MINUTE, SECOND, written};
 use crate::scenario::{Case, Detection, Guarantee, Job, line, quoted, time};
 use crate::settings::{Names, Settings};
@@ -16,6 +18,10 @@ const WITH_TRANSACTIONS: u64 = 1_800;
 /// A guess at the time until a new pod or container has registered as a TaskManager, ms.
 const REPLACEMENT: u64 = 30 * SECOND;
 
+/// The longest heartbeat interval in a case that loses the JobManager, ms. A restarted coordinator
+/// waits for a timeout of heartbeats, whereas TaskManagers register with a new leader at once.
+const REGISTRATION: u64 = SECOND;
+
 /// The rate of a restore that the scenario suggests.
 pub const RESTORE_MB_PER_S: u64 = 100;
 
@@ -29,10 +35,6 @@ const FAILOVER: &str = "jobmanager.execution.failover-strategy";
 const SLOT_TIMEOUT: &str = "slot.request.timeout";
 
 const UNMODELLED: &[(Names, &str)] = &[
-    (
-        &["high-availability", "recovery.mode", files::JOB_MANAGER_REPLICAS],
-        "no case fails the JobManager",
-    ),
     (
         &["jobmanager.scheduler", "scheduler-mode", "jobmanager.adaptive-scheduler"],
         "the parallelism stays after a failure, and the job restarts as soon as it has its slots",
@@ -147,6 +149,8 @@ pub fn job(settings: &mut Settings, deployment: &Deployment) -> Job {
     }
     let slot_timeout = settings.limit(&[SLOT_TIMEOUT], 5 * MINUTE, 1);
     let replacement = replacement(settings, deployment.has_idle_worker);
+    let has_plain_cases = deployment.sinks.iter().any(|sink| sink.kind != SinkKind::Transactional);
+    let job_manager = job_manager::loss(settings, timeout, has_plain_cases);
     settings.unmodelled(UNMODELLED);
     if deployment.sinks.iter().any(|sink| sink.kind == SinkKind::Unknown) {
         settings.assume(
@@ -183,13 +187,16 @@ pub fn job(settings: &mut Settings, deployment: &Deployment) -> Job {
         &line("slot_timeout", &time(slot_timeout), SLOT_TIMEOUT),
     ];
     let restart = restarts.longest_delay + replacement + WITH_TRANSACTIONS;
+    // The coordinator starts, reads the store, waits for heartbeats and deploys the tasks.
+    let without_job_manager = job_manager.gap + misses * REGISTRATION + 3 * WITH_TRANSACTIONS;
     Job {
-        about: "a Flink job loses a TaskManager",
+        about: "a Flink job loses a TaskManager or its JobManager",
         strategy: "checkpoint-rollback",
         interval,
         outage: timeout + restart + deployment.catch_up,
+        further_outage: without_job_manager.saturating_sub(timeout + restart),
         settings: tables.concat(),
-        cases: cases(deployment, checkpoints.is_exact, silence),
+        cases: cases(deployment, checkpoints.is_exact, silence, &job_manager),
     }
 }
 
@@ -241,8 +248,14 @@ fn storage(deployment: &Deployment) -> String {
         + &restore_hint(RESTORE_MB_PER_S)
 }
 
-/// A kill and a pause for each kind of sink. `is_exact` says whether the state is exact.
-fn cases(deployment: &Deployment, is_exact: bool, silence: Detection) -> Vec<Case> {
+/// For each kind of sink, a kill and a pause of a TaskManager, and a kill of the JobManager.
+/// `is_exact` says whether the state is exact.
+fn cases(
+    deployment: &Deployment,
+    is_exact: bool,
+    silence: Detection,
+    job_manager: &Loss,
+) -> Vec<Case> {
     let nodes: Vec<String> = deployment.lost_nodes.iter().map(|node| quoted(node)).collect();
     let kill = if deployment.has_other_workers {
         "# The other TaskManagers see its connections close.\nprocess-crash"
@@ -266,7 +279,7 @@ fn cases(deployment: &Deployment, is_exact: bool, silence: Detection) -> Vec<Cas
             Guarantee::AtLeastOnce
         };
         let name = match (is_transactional, throttled.is_empty()) {
-            (true, false) => "transactional sinks",
+            (true, false) => "committing sinks",
             (false, false) => "plain sinks",
             (true, true) if is_exact => "exactly once",
             (true, true) => "at least once, transactions",
@@ -278,8 +291,22 @@ fn cases(deployment: &Deployment, is_exact: bool, silence: Detection) -> Vec<Cas
                 set: [differences(kind, silence), throttled.clone()].concat(),
                 guarantee,
                 fault: format!("{fault} = {{ node = [{}] }}", nodes.join(", ")),
+                lasts: None,
             });
         }
+        let mut set = differences(kind, None);
+        if silence.heartbeat > REGISTRATION {
+            set.push(format!("\"timing.heartbeat\" = {}", time(REGISTRATION)));
+        }
+        cases.push(Case {
+            name: format!("{name}, {}", job_manager.name),
+            set: [set, throttled].concat(),
+            guarantee,
+            fault: "# It lasts until another JobManager leads, which then restarts all tasks.\n\
+                    power-loss = { node = \"coordinator\" }"
+                .to_string(),
+            lasts: Some(job_manager.gap),
+        });
     }
     cases
 }

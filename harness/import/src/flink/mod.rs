@@ -1,16 +1,19 @@
 //! Apache Flink. `files` finds a job's keys, with the help of `syntax` and `containers`, and `job`
-//! translates them for the right `version`. This file places the stand-in job on TaskManagers.
+//! translates them for the right `version`. `job_manager` times the loss of the JobManager. This file
+//! places the stand-in job on TaskManagers.
 
 pub(super) mod application;
 mod checkpoints;
 mod containers;
 mod files;
 mod job;
+mod job_manager;
 mod restarts;
 mod syntax;
 mod version;
 
 pub(super) use job::{Deployment, Sink, SinkKind, credits, job};
+pub(super) use job_manager::HIGH_AVAILABILITY;
 pub(super) use version::Version;
 
 use super::scenario::INSTANCES_MAX;

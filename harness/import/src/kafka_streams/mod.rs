@@ -135,6 +135,7 @@ fn translate(
         strategy: if is_exact && has_standby { "passive-standby" } else { "uncoordinated" },
         interval,
         outage: session + redirect,
+        further_outage: 0,
         settings: tables.concat(),
         cases: cases(guarantee),
     };
@@ -270,6 +271,7 @@ fn cases(guarantee: Guarantee) -> Vec<Case> {
         set: Vec::new(),
         guarantee,
         fault: fault.to_string(),
+        lasts: None,
     };
     faults.into_iter().map(case).collect()
 }

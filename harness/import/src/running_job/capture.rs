@@ -10,6 +10,7 @@ use super::responses::{
     JobSummary, Jobs, Mode, Setting, State, Subtask, Subtasks, TaskManagers,
 };
 use super::{restarts, secrets};
+use crate::flink::HIGH_AVAILABILITY;
 use aftermath_tables::diagnostic::Diagnostic;
 use serde::Serialize;
 use std::collections::BTreeMap;
@@ -144,6 +145,11 @@ impl Capture {
 
     fn remove_secrets(&mut self) {
         self.dashboard.version = secrets::version(&self.dashboard.version);
+        for setting in &mut self.settings {
+            if HIGH_AVAILABILITY.contains(&setting.key.as_str()) {
+                setting.value = secrets::high_availability(&setting.value).to_string();
+            }
+        }
         self.settings.retain(|setting| secrets::is_harmless_setting(&setting.key, &setting.value));
         self.settings.sort_by(|first, second| first.key.cmp(&second.key));
         self.summary.name = secrets::label(&self.summary.name);

@@ -172,5 +172,5 @@ fn measure(api: &Api, capture: &Capture, lost_worker: &str) -> Result<Vec<Stage>
 fn backlog_time(job: &Job, stand_in: &StandIn, restore: u64, checkpoint_duration: u64) -> u64 {
     let age = job.interval.max(checkpoint_duration) + checkpoint_duration;
     let load = stand_in.highest_load();
-    ((age + job.outage + restore) as f64 * load / (1.0 - load)) as u64
+    ((age + job.outage + job.further_outage + restore) as f64 * load / (1.0 - load)) as u64
 }

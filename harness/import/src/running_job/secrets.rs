@@ -14,6 +14,7 @@ const GROUPS: &[&str] = &[
     "high-availability",
     "jobmanager.execution.",
     "jobmanager.scheduler",
+    "kubernetes.jobmanager.replicas",
     "pekko.ask.timeout",
     "restart-strategy",
     "scheduler-mode",
@@ -46,6 +47,13 @@ pub fn is_harmless_setting(key: &str, value: &str) -> bool {
     is_known
         && !announces_secret(key)
         && (is_quantity(value) || WORDS.split(' ').any(|word| word == plain))
+}
+
+/// The word for a service of high availability. The setting may name a class, which is not kept.
+pub fn high_availability(value: &str) -> &'static str {
+    let value = value.to_lowercase();
+    let known = ["kubernetes", "zookeeper"].into_iter().find(|word| value.contains(word));
+    known.unwrap_or(if value == "none" { "none" } else { "true" })
 }
 
 /// Whether a text is a number, a duration or a size.
