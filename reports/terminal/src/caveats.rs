@@ -1,8 +1,8 @@
 //! The words for [`Conditions`]. Every format shows these sentences. A table gets each one once,
 //! after the names of the rows that it is about.
 
+use crate::engine_notes;
 use crate::grid::clean;
-use crate::{engine_notes, real_job};
 use aftermath_record::format::conditions::{
     Checkpoints, Conditions, HeldBack, Loss, Overload, Reader, Restarts, TimeoutInReach,
 };
@@ -84,7 +84,19 @@ fn of_conditions(rows: &[Row], shown: &[Conditions]) -> Vec<String> {
         let is_of_all = about.len() == rows.len();
         Some(if is_of_all { text } else { format!("{}: {text}", names(&about, rows)) })
     };
-    real_job::notes(rows).into_iter().chain(SENTENCES.iter().filter_map(of_kind)).collect()
+    notes(rows).into_iter().chain(SENTENCES.iter().filter_map(of_kind)).collect()
+}
+
+/// Each note of the scenario once, after the names of its rows unless all have it.
+fn notes(rows: &[Row]) -> Vec<String> {
+    let mut sentences = Vec::new();
+    for note in distinct(rows.iter().flat_map(|row| row.conditions.notes.clone())) {
+        let about: Vec<&Row> =
+            rows.iter().filter(|row| row.conditions.notes.contains(&note)).collect();
+        let is_of_all = about.len() == rows.len();
+        sentences.push(if is_of_all { note } else { format!("{}: {note}", names(&about, rows)) });
+    }
+    sentences
 }
 
 /// Names the options that the label of a row leaves out.

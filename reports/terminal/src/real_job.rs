@@ -1,22 +1,11 @@
-//! What the results of a scenario say about the real job that it stands for.
+//! The headline of a scenario that stands for a real job.
 
-use crate::{remarks, worst};
+use crate::worst;
 use aftermath_record::format::quantity::Quantity;
 use aftermath_record::format::record::Status;
 use aftermath_record::summary::Row;
 use aftermath_record::summary::measure::{Certainty, Extent};
-use aftermath_record::words::{distinct, shown_case};
-
-/// Each note of the scenario once, after the names of its rows unless all have it.
-pub(super) fn notes(rows: &[Row]) -> Vec<String> {
-    let mut sentences = Vec::new();
-    for note in distinct(rows.iter().flat_map(|row| row.conditions.notes.clone())) {
-        let noted: Vec<&Row> =
-            rows.iter().filter(|row| row.conditions.notes.contains(&note)).collect();
-        sentences.push(remarks::about(&noted, rows, &note));
-    }
-    sentences
-}
+use aftermath_record::words::shown_case;
 
 /// The headline of an imported job that kept its guarantees. Its owner knows those, and the news is
 /// for how long the output stops. `None` for other scenarios, and if a downtime is not known.

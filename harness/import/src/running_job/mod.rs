@@ -106,7 +106,7 @@ fn translate(api: &Api, capture: &Capture) -> Result<Translated, Diagnostics> {
         is_joined_by_committer: is_connected && !has_shuffle,
         has_idle_worker: Some(cluster::has_slots_for(capture, lost_worker)),
         sinks: tables::sinks(&stand_in),
-        storage: storage.lines(&restore),
+        storage: storage.lines() + &restore.line(),
         catch_up: 0,
         credits: 0,
     };
@@ -147,10 +147,11 @@ fn translate(api: &Api, capture: &Capture) -> Result<Translated, Diagnostics> {
 
 /// Measures the stages of a job that has input and output.
 fn measure(api: &Api, capture: &Capture, lost_worker: &str) -> Result<Vec<Stage>, Diagnostic> {
-    let stages = stages::measure(capture, lost_worker).ok_or_else(|| {
+    let (mut stages, meters) = stages::measure(capture, lost_worker).ok_or_else(|| {
         let help = "pass the responses as Flink gave them";
         api.error("the plan of the job does not match its vertices", help)
     })?;
+    sinks::find(&mut stages, &meters);
     let help = "rates and capacities show only under load: import the job when it has its usual \
                 traffic, or pass its configuration file with --from";
     if stages.iter().all(|stage| stage.source_rate == 0.0) {

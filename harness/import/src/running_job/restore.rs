@@ -5,6 +5,8 @@
 
 use super::capture::{Capture, running};
 use super::storage::{LARGE_STATE, Storage, USUAL_BANDWIDTH};
+use super::tables::size;
+use crate::scenario::{line, quoted};
 
 /// The time of a restore says little about a state that has grown by more than this factor since.
 const GROWTH_MAX: f64 = 2.0;
@@ -40,6 +42,15 @@ impl Restore {
             }
             _ => Restore { speed: USUAL_BANDWIDTH, origin: Origin::Usual },
         }
+    }
+
+    /// Its line of `[storage]`.
+    pub fn line(&self) -> String {
+        let origin = match self.origin {
+            Origin::Timed { .. } => "as in the last restart",
+            Origin::TimedWithoutSize { .. } | Origin::Writes | Origin::Usual => "a guess",
+        };
+        line("restore_bytes_per_s", &quoted(&size(self.speed)), origin)
     }
 
     /// The time to restore a state of so many bytes, ms.

@@ -5,16 +5,8 @@
 
 use super::metrics::{COMMITS, Metrics, RECEIVED};
 use super::roles::Role;
-use super::stages::{self, Meter, Stage};
+use super::stages::{self, Meter, Sink, Stage};
 use crate::flink::SinkKind;
-
-/// All sinks of one kind in a stage.
-#[derive(Clone, Copy)]
-pub struct Sink {
-    pub kind: SinkKind,
-    /// Records per second.
-    pub rate: f64,
-}
 
 /// The committers that work for the writers of a vertex.
 #[derive(Clone, Copy, Default)]

@@ -6,7 +6,7 @@ use super::capture::{Capture, WINDOW_MARK, running};
 use super::metrics::{BUSY, BYTES_RECEIVED, Flow, Metrics, RECEIVED, SENT};
 use super::responses::{Shipping, Subtask};
 use super::roles::Role;
-use super::sinks::{self, Sink};
+use crate::flink::SinkKind;
 
 /// All rates are records per second, over all instances.
 #[derive(Clone, Default)]
@@ -35,6 +35,13 @@ pub struct Stage {
     pub has_window: bool,
     /// The bytes and the number of all records that it got over the network, if Flink reports both.
     pub received: Option<(f64, f64)>,
+}
+
+/// All sinks of one kind in a stage.
+#[derive(Clone, Copy)]
+pub struct Sink {
+    pub kind: SinkKind,
+    pub rate: f64,
 }
 
 #[derive(Clone)]
@@ -85,8 +92,12 @@ pub fn record_bytes(stages: &[Stage]) -> Option<u64> {
     Some((bytes / records).round().clamp(1.0, 1e9) as u64)
 }
 
-/// Measures the stages, upstream first. `None`: the plan does not fit the list of vertices.
-pub fn measure(capture: &Capture, lost_worker: &str) -> Option<Vec<Stage>> {
+/// Measures the stages, upstream first and still without their sinks, and returns the meter of each.
+/// `None`: the plan does not fit the list of vertices.
+pub fn measure<'c>(
+    capture: &'c Capture,
+    lost_worker: &str,
+) -> Option<(Vec<Stage>, Vec<Meter<'c>>)> {
     let mut stages: Vec<Stage> = Vec::new();
     let mut meters: Vec<Meter> = Vec::new();
     for (index, vertex) in capture.details.vertices.iter().enumerate() {
@@ -118,8 +129,7 @@ pub fn measure(capture: &Capture, lost_worker: &str) -> Option<Vec<Stage>> {
         });
         meters.push(meter);
     }
-    sinks::find(&mut stages, &meters);
-    Some(stages)
+    Some((stages, meters))
 }
 
 /// The edges into a vertex, still without their rates. Two edges from one vertex count as one.

@@ -298,8 +298,8 @@ fn hyphenated(words: &str) -> String {
 mod tests {
     //! These jobs have shapes that the recorded responses of tests/cli/flink_import lack.
 
-    use super::super::sinks::Sink;
     use super::*;
+    use stages::Sink;
 
     fn source(parallelism: u64, rate: f64) -> Stage {
         Stage { parallelism, lost: 1, source_rate: rate, ..Stage::default() }

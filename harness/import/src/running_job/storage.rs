@@ -4,9 +4,8 @@
 
 use super::capture::Capture;
 use super::responses::{Checkpoint, State};
-use super::restore::{Origin, Restore};
 use super::tables::size;
-use crate::scenario::{line, time};
+use crate::scenario::{line, quoted, time};
 
 /// The time to write or to read fewer bytes says little about the bandwidth.
 pub const LARGE_STATE: u64 = 10_000_000;
@@ -65,19 +64,13 @@ impl Storage {
         storage
     }
 
-    /// The lines of `[storage]`.
-    pub fn lines(&self, restore: &Restore) -> String {
-        let speed = |bytes_per_s: u64| format!("\"{}\"", size(bytes_per_s.max(1)));
-        let of_writes =
+    /// The lines of `[storage]` about writes.
+    pub fn lines(&self) -> String {
+        let speed = size(self.bandwidth.unwrap_or(USUAL_BANDWIDTH).max(1));
+        let origin =
             if self.bandwidth.is_some() { "as in the last checkpoints" } else { "a guess" };
-        let of_reads = match restore.origin {
-            Origin::Timed { .. } => "as in the last restart",
-            Origin::TimedWithoutSize { .. } | Origin::Writes | Origin::Usual => "a guess",
-        };
-        let bandwidth = speed(self.bandwidth.unwrap_or(USUAL_BANDWIDTH));
         line("latency", &time(self.latency), "of the folder with the checkpoints")
-            + &line("bandwidth_bytes_per_s", &bandwidth, of_writes)
-            + &line("restore_bytes_per_s", &speed(restore.speed), of_reads)
+            + &line("bandwidth_bytes_per_s", &quoted(&speed), origin)
     }
 }
 
