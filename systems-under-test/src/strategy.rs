@@ -154,6 +154,12 @@ pub trait Strategy {
         0
     }
 
+    /// Whether each save to the shared store only mirrors a store on the machine's own disk. A
+    /// process that restarts on that machine then need not download the save that it wrote last.
+    fn keeps_state_on_disk(&self) -> bool {
+        false
+    }
+
     /// Whether an input may be trimmed only after a durable save covers it. If true, the judge
     /// checks this.
     fn trims_follow_saves(&self) -> bool {

@@ -20,6 +20,35 @@ fn the_inputs_since_the_last_commit_are_repeated_and_counted_twice() {
     assert_eq!(held("uncoordinated", job).counts.wrong, 0);
 }
 
+/// The instance is down for 2 s, and has 1 GB of state, which takes 10 s to download.
+#[test]
+fn a_crashed_process_keeps_its_local_store_only_under_at_least_once() {
+    let at_least_once = "strategy.changelog = 'yes'\nprotection.dedup = 'off'";
+    let exactly_once = "strategy.changelog = 'transactional'\nsink.kind = 'transactional'";
+    for (guarantee, fault, spares, seconds) in [
+        (at_least_once, "process-crash", 0, 2),
+        (exactly_once, "process-crash", 0, 12),
+        (at_least_once, "machine-loss", 0, 12),
+        // The spare takes over at once, and its disk has no store.
+        (at_least_once, "process-crash", 1, 10),
+    ] {
+        let job = format!(
+            "{guarantee}
+            pipeline = {{ name = 'keyed-count', state_bytes.count = '1GB' }}
+            input = {{ generated = {{ tuples = 400, keys = 5 }}, rate_per_s = 20 }}
+            timing.interval = '1s'
+            storage = {{ latency = '1ms', restore_bytes_per_s = '100MB' }}
+            protection.spares = {spares}
+            sink.reads = 'every-write'
+            fault = [{{ {fault} = {{ node = 'count' }}, at = '2600ms', for = '2s' }}]"
+        );
+        let record = held("uncoordinated", &job);
+        let running_again = record.faults[0].recovery.unwrap().running_again.unwrap();
+        assert_eq!(running_again.ns().map(|ns| ns / 1_000_000_000), Some(seconds), "{job}");
+        assert_eq!(record.counts.lost, 0);
+    }
+}
+
 #[test]
 #[ignore = "gate"]
 fn no_aimed_fault_breaks_its_claim() {

@@ -3,6 +3,9 @@
 //! The state is saved after every input, as fast as the store allows, and the input positions once per
 //! M. A successor therefore replays inputs that its state already contains. There is no log of outputs:
 //! what a receiver has got is its own to keep.
+//!
+//! The state also lives in a store on the local disk, which a crashed process finds again. Under exactly
+//! once, Kafka Streams wipes that store after a crash, because it may hold writes that were not committed.
 
 use super::task::{SpareMessage, TERM_SHIFT, confirm, on_spare_message, pair_if_alone};
 use crate::blocks::InboxState;
@@ -105,6 +108,10 @@ impl Strategy for Changelog {
 
     fn node(&self, plan: &Plan, me: NodeId) -> Box<dyn Node> {
         Box::new(ReplicaNode::new(plan, me, &ChangelogTask::default()))
+    }
+
+    fn keeps_state_on_disk(&self) -> bool {
+        true
     }
 
     fn trims_follow_saves(&self) -> bool {

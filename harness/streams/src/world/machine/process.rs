@@ -257,7 +257,7 @@ impl Machine {
 
     /// Starts the process once its streams are redirected and its saves are loaded.
     pub(super) fn load(&mut self, now: Nanos, state: Box<StartState>) {
-        let mut bytes: u64 = state.stored.0.iter().map(|(_, blob)| blob.restored_bytes).sum();
+        let mut bytes = self.storage.bytes_to_restore(&state.stored);
         if let (RestartFrom::SharedSlots { .. }, Some(rescale)) =
             (state.from, self.plan.systems.rescale)
         {

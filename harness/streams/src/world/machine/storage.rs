@@ -24,6 +24,8 @@ pub(super) struct Storage {
     last_done: Nanos,
     /// The newest durable save of each slot on the machine's own disk.
     disk: BTreeMap<u32, (SaveKey, Blob)>,
+    /// The last save to the shared store, if the strategy keeps the same state on the disk.
+    mirrored: Option<SaveKey>,
     /// Slots of the disk that lack a save which was reported durable, and the fault that lost it.
     missing: BTreeMap<u32, usize>,
     /// Saves to the disk that are under way: when they are done, and their slots.
@@ -40,6 +42,12 @@ impl Storage {
         let RestartFrom::Shared { slot, number: Some(number), .. } = from else { return None };
         let copy = self.disk.get(&slot).filter(|(key, _)| key.number == number)?;
         Some(Stored(vec![copy.clone()]))
+    }
+
+    /// The bytes that a process has to read from the shared store or the disk to load these saves.
+    pub fn bytes_to_restore(&self, stored: &Stored) -> u64 {
+        let remote = stored.0.iter().filter(|(key, _)| self.mirrored != Some(*key));
+        remote.map(|(_, blob)| blob.restored_bytes).sum()
     }
 
     /// Queues a save of `bytes` and returns when it is durable, ns.
@@ -73,6 +81,7 @@ impl Storage {
     /// The machine is lost, and its disk with it.
     pub fn wipe(&mut self) {
         self.disk.clear();
+        self.mirrored = None;
         self.missing.clear();
     }
 }
@@ -188,6 +197,13 @@ impl Machine {
                 self.storage.missing.insert(key.slot, fault);
             }
             (Scope::Shared, _) => {
+                let systems = &self.plan.systems;
+                let operator = systems.instance(systems.node(self.id).instance).operator;
+                if systems.operator(operator).protected
+                    && self.plan.strategy(operator).keeps_state_on_disk()
+                {
+                    self.storage.mirrored = Some(key);
+                }
                 self.requests.push(WorldRequest::StoreSave { at: now, key, blob, lost_by });
             }
         }
