@@ -33,6 +33,7 @@ use aftermath_terminal::worst::{self, WorstRun};
 use aftermath_terminal::{gauges, remarks};
 use minijinja::value::{Serde, Value};
 use minijinja::{Environment, context};
+use std::collections::BTreeMap;
 
 /// The room for the dataflow beside the headline, and the width of the text on a phone, pixels.
 const SKETCH: (i32, i32) = (620, 150);
@@ -281,7 +282,8 @@ fn picture(run: &RunIdentity, timeline: &Timeline) -> Result<Option<Value>, Rend
         .into_iter()
         .map(|step| context! { when => step.when, what => words::capital(&step.what) })
         .collect();
-    let name = words::run_name(run);
+    // The sentences below the table have the options.
+    let name = words::run_name(&RunIdentity { options: BTreeMap::new(), ..run.clone() });
     let about = timeline.strategy.clone();
     let strategy = run.strategy.clone();
     Ok(Some(context! { name, strategy, about, svg => svg(&figure.scene)?, steps }))

@@ -66,7 +66,7 @@ pub struct Operator {
 pub struct Lane {
     /// The operator that it runs.
     pub name: String,
-    /// Its part: `upstream`, `first machine`, `standby`; empty for a source or sink.
+    /// Its part: `upstream`, `first machine`, `standby`, `spare`; empty for a source or sink.
     pub part: String,
     /// The time ranges in which the machine leads the targeted operator.
     pub leads: Vec<(Micros, Micros)>,
@@ -77,7 +77,7 @@ pub struct Lane {
 impl Lane {
     /// Whether the machine is a replica of the targeted operator.
     pub fn is_replica(&self) -> bool {
-        matches!(&*self.part, "first machine" | "primary" | "standby")
+        matches!(&*self.part, "first machine" | "primary" | "standby" | "spare")
     }
 }
 

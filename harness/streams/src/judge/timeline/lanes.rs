@@ -81,6 +81,9 @@ pub fn lane(scene: &Scene, lanes: &[NodeId], node: NodeId) -> Lane {
         OperatorRole::Task(_) if instance == target => {
             if own.clone().next() == Some(&node) {
                 "first machine"
+            } else if systems.region_of(node).is_some() {
+                // It is empty until the coordinator deploys the task on it.
+                "spare"
             } else {
                 "standby"
             }
