@@ -1,7 +1,8 @@
-// The two Flink jobs that compare.py imports and then disturbs: Jobs orders|sensors OUTPUT_FOLDER
+// The Flink jobs that are imported and disturbed: Jobs orders|sensors|tables OUTPUT_FOLDER
 //
-// Both write one line for each output: its identity, when its input was due, when it was written,
-// and the instances that it passed. That is all that downtime and duplicates are computed from.
+// The two of compare.py write one line for each output: its identity, when its input was due, when
+// it was written, and the instances that it passed. That is all that downtime and duplicates are
+// computed from. The job of tables.py writes the numbers of its inputs into file tables.
 
 import java.io.FileOutputStream;
 import java.io.IOException;
@@ -29,6 +30,7 @@ import org.apache.flink.api.connector.source.lib.util.IteratorSourceReader;
 import org.apache.flink.core.io.InputStatus;
 import org.apache.flink.streaming.api.datastream.DataStream;
 import org.apache.flink.streaming.api.environment.StreamExecutionEnvironment;
+import org.apache.flink.table.api.bridge.java.StreamTableEnvironment;
 import org.apache.flink.util.NumberSequenceIterator;
 
 public class Jobs {
@@ -45,6 +47,7 @@ public class Jobs {
         switch (arguments[0]) {
             case "orders" -> orders(environment, arguments[1]);
             case "sensors" -> sensors(environment, arguments[1]);
+            case "tables" -> tables(environment, arguments[1]);
             default -> throw new IllegalArgumentException("no job is named " + arguments[0]);
         }
         environment.execute(arguments[0]);
@@ -75,6 +78,35 @@ public class Jobs {
                 .name("calibrate")
                 .sinkTo(new Lines(output))
                 .name("readings");
+    }
+
+    /**
+     * SQL writes 400, 200 and 100 rows a second into a plain, a partitioned and a compacted table,
+     * each of which has its own operators behind the writer. The profiles make 40 MB of state.
+     */
+    static void tables(StreamExecutionEnvironment environment, String output) {
+        environment.enableCheckpointing(10_000);
+        DataStream<Long> visits = read(environment, "visits", 400)
+                .keyBy(visit -> visit.number % 5_000, Types.LONG)
+                .map(new Profile())
+                .name("add profile")
+                .map(visit -> visit.number, Types.LONG)
+                .name("number");
+        var sql = StreamTableEnvironment.create(environment);
+        sql.createTemporaryView("visits", sql.fromDataStream(visits).as("id"));
+        String files = "'connector' = 'filesystem', 'format' = 'csv', "
+                + "'sink.rolling-policy.rollover-interval' = '5s', "
+                + "'sink.rolling-policy.check-interval' = '1s', 'path' = 'file://" + output;
+        sql.executeSql("CREATE TABLE plain (id BIGINT) WITH (" + files + "/plain')");
+        sql.executeSql("CREATE TABLE parted (id BIGINT, shard BIGINT) PARTITIONED BY (shard) WITH ("
+                + files + "/parted', 'sink.partition-commit.policy.kind' = 'success-file')");
+        sql.executeSql("CREATE TABLE compacted (id BIGINT) WITH ("
+                + files + "/compacted', 'auto-compaction' = 'true')");
+        sql.createStatementSet()
+                .addInsertSql("INSERT INTO plain SELECT id FROM visits")
+                .addInsertSql("INSERT INTO parted SELECT id, MOD(id, 3) FROM visits WHERE MOD(id, 2) = 0")
+                .addInsertSql("INSERT INTO compacted SELECT id FROM visits WHERE MOD(id, 4) = 0")
+                .attachAsDataStream();
     }
 
     static DataStream<Event> read(StreamExecutionEnvironment environment, String name, int rate) {

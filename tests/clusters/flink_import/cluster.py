@@ -11,6 +11,7 @@ from typing import Any
 
 HERE = Path(__file__).resolve().parent
 FLINK = HERE.parents[2] / "scenarios/clusters/.tools/flink"
+LIBRARIES = f"{FLINK}/lib/*:{FLINK}/sql/*"
 # The configuration and the name of a sink contain it. No file of the import may.
 SECRET = "hunter2"
 # Flink's start scripts would compute the sizes of memory, in another JVM.
@@ -59,7 +60,7 @@ JVM_OPTIONS = [
 
 def compile_jobs(classes: Path) -> None:
     """Flink's jars name classes and paths that they lack, which says nothing about the jobs."""
-    options = ["-Xlint:all,-classfile,-path", "-Werror", "-proc:none", "-cp", f"{FLINK}/lib/*"]
+    options = ["-Xlint:all,-classfile,-path", "-Werror", "-proc:none", "-cp", LIBRARIES]
     subprocess.run(["javac", *options, "-d", classes, HERE / "Jobs.java"], check=True)
 
 
@@ -94,7 +95,7 @@ class Cluster:
         self.start(name, "1g", main, ["-D", f"taskmanager.resource-id={name}"])
 
     def start(self, name: str, heap: str, main: str, arguments: list[str]) -> None:
-        classpath = f"{self.classes}:{FLINK}/lib/*:/usr/share/java/slf4j-simple.jar"
+        classpath = f"{self.classes}:{LIBRARIES}:/usr/share/java/slf4j-simple.jar"
         java = [
             "java",
             f"-Xms{heap}",
