@@ -1,7 +1,7 @@
 //! The recorded responses of a cluster, and a JobManager on the loopback interface that serves them.
 //!
 //! The JSON files beside this one map each request to its response from Flink 2.3, without some
-//! fields that the import does not read. `orders` and `sensors` are the jobs of
+//! fields that the import does not read. `orders`, `sensors` and `tables` are the jobs of
 //! tests/clusters/flink_import, on a machine that was too busy for them. `clicks` counts in windows
 //! on RocksDB, and writes with a `FileSink`. Each has [`SECRET`] in its configuration.
 

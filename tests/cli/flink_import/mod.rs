@@ -2,10 +2,12 @@
 //! those in `over_http` a server. The comparison with real failures is tests/clusters/flink_import.
 
 mod cluster;
+mod guesses;
 mod over_http;
+mod sinks;
 
 use crate::support::{Ran, Scratch, aftermath, parse, records_in};
-use aftermath_record::record::{Status, Time};
+use aftermath_record::record::{Record, Status, Time};
 use cluster::{Cluster, SECRET};
 use serde_json::json;
 
@@ -69,19 +71,25 @@ impl Import {
         cases.map(|case| case["name"].as_str().unwrap().to_string()).collect()
     }
 
-    /// Kills the TaskManager at this time, with checkpoints at the multiples of their interval.
-    /// Returns the downtime in seconds, and the duplicates.
-    fn killed_at(&self, time: &str) -> (f64, f64) {
+    /// Runs a case with its fault at this time, and with checkpoints at the multiples of their
+    /// interval. The run must hold, and its results are in the folder `out` of `scratch`.
+    fn run_at(&self, case: &str, time: &str, scratch: &Scratch) -> (Ran, Record) {
         let pinned = self.scenario.replace("[timing]\n", "[timing]\nphases.checkpoint = '0s'\n");
         let fixed = format!("at = '{time}'");
         let lines =
             pinned.lines().map(|line| if line.starts_with("at = ") { &fixed } else { line });
-        let scratch = Scratch::new("flink-import-run");
         let file = scratch.write("flink.toml", lines.collect::<Vec<_>>().join("\n"));
         let out = scratch.at("out");
-        aftermath(&["run", &file, "--case", "at least once, killed", "--out", &out]).exits(0);
+        let ran = aftermath(&["run", &file, "--case", case, "--out", &out]).exits(0);
         let record = records_in(&out).remove(0);
         assert_eq!(record.status, Status::Held);
+        (ran, record)
+    }
+
+    /// Kills the TaskManager at this time. Returns the downtime in seconds, and the duplicates.
+    fn killed_at(&self, time: &str) -> (f64, f64) {
+        let scratch = Scratch::new("flink-import-run");
+        let (_, record) = self.run_at("at least once, killed", time, &scratch);
         let disruption = record.faults[0].recovery.as_ref().unwrap().disruption.unwrap();
         assert!(
             matches!(disruption.recovery_time, Time::Ns(_)),
@@ -90,6 +98,11 @@ impl Import {
         let Time::Ns(downtime) = disruption.downtime else { panic!("{disruption:?}") };
         (downtime as f64 / 1e9, record.counts.duplicates as f64)
     }
+}
+
+/// The names of the cases for one kind of sink, in a cluster without high availability.
+fn cases_for(kind: &str) -> [String; 3] {
+    ["killed", "paused", "JobManager, if HA"].map(|fault| format!("{kind}, {fault}"))
 }
 
 fn orders() -> Cluster {
@@ -122,7 +135,7 @@ fn a_keyed_job_with_a_filter_has_its_shape_size_and_settings() {
         ("strategy.replacement", "0ms"),
     ]);
     import.says("restores its state as fast as it writes it, at 120MB a second");
-    assert_eq!(import.cases(), ["at least once, killed", "at least once, paused"]);
+    assert_eq!(import.cases(), cases_for("at least once"));
     assert!(!import.ran.stdout.contains("WARNINGS"), "{}", import.ran.stdout);
 
     // The checkpoint is 5 s old. The restart waits for 2 s, deploys for 1 s, restores for 1 s, and
@@ -159,20 +172,20 @@ fn a_job_with_windows_and_transactions_has_the_settings_of_its_code() {
     // The windows wrote 600 results in 122.9 s.
     import.says("4.88 to a sink").says("are simulated as a steady output");
     import.says("reads 48.8 inputs a second in the place of 500");
-    assert_eq!(import.cases(), ["exactly once, killed", "exactly once, paused"]);
+    assert_eq!(import.cases(), cases_for("exactly once"));
 }
 
 #[test]
 fn a_sink_that_may_have_transactions_gets_cases_for_both() {
     let mut without_commits = Cluster::recorded("clicks");
     without_commits.set_metric(1, "successfulCommittables", 0.0);
-    assert_eq!(Import::of(&without_commits, &[]).cases().len(), 4);
+    assert_eq!(Import::of(&without_commits, &[]).cases().len(), 6);
 
     let mut without_sink = orders();
     without_sink.metrics(2).retain(|metric| !metric["id"].as_str().unwrap().contains("Writer"));
     assert_eq!(
         Import::of(&without_sink, &[]).says("No sink was found in `totals`").cases().len(),
-        4
+        6
     );
 }
 
@@ -246,7 +259,7 @@ fn flink_1_is_read_with_its_own_words() {
 
 #[test]
 fn saved_responses_have_no_secret_and_give_the_same_scenario() {
-    for job in ["orders", "clicks"] {
+    for job in ["orders", "clicks", "tables"] {
         let mut cluster = Cluster::recorded(job);
         cluster.at("config")["flink-version"] = json!(format!("2.3.0-{SECRET}"));
         cluster.at("jobs/overview")["jobs"][0]["name"] = json!(format!("load user:{SECRET}@db"));
