@@ -91,6 +91,7 @@ fn picture(drawing: &Drawing, rows: &[Row]) -> Result<Value, RenderError> {
 /// The setting and the numbers of a row, and the command for its worst run on each horizontal axis.
 fn card(row: &Row, xs: &[Quantity], ys: &[Quantity]) -> Value {
     let quantities = xs.iter().chain(ys.iter().filter(|y| !xs.contains(y)));
+    let quantities = quantities.chain([&Quantity::UntimedWork]);
     let numbers = quantities.filter_map(|quantity| Extent::of(row, *quantity)).map(|extent| {
         let text = |value: f64| {
             scale::with_unit(extent.quantity, value, rounded_up(extent.quantity, value))

@@ -305,6 +305,9 @@ fn remarks(report: &Report, row: &Row, runs: &SystemRuns) -> Vec<String> {
     if row.untimed > 0 {
         remarks.push(format!("times unreliable in {} (busy machine)", of_runs(row.untimed)));
     }
+    if row[Quantity::UntimedWork].n > 0 {
+        remarks.push(format!("times leave out up to {} of CPU time", crate::untimed::cell(row)));
+    }
     remarks
 }
 

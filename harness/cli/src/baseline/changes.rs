@@ -195,10 +195,11 @@ fn of_row(name: &CaseName, before: &Row, now: &Row, tolerances: &[Tolerance]) ->
         let differ = both.iter().filter_map(|(run, old, new)| {
             let is_never = never_ends(quantity, before, *old) && never_ends(quantity, now, *new);
             let machines = Machines::of((before, *old), (now, *new));
+            let recovery = before.values.get(Quantity::NormalAgain.name()).map(|all| &all[*old]);
             let old = value(before, *old);
             let new = value(now, *new);
             if is_untimed(quantity) {
-                let has_grown = has_grown(&old, &new);
+                let has_grown = has_grown(&old, &new, recovery);
                 return has_grown.then_some(Differ { run: *run, old, new, effect: Effect::Worse });
             }
             if !differs(&old, &new) || now.noise.hides(quantity, [&old, &new], machines) {

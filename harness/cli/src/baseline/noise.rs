@@ -101,8 +101,10 @@ impl Machines {
 }
 
 /// Whether the untimed work of a recovery has grown by more than another machine could explain.
-pub(super) fn has_grown(old: &Value, new: &Value) -> bool {
-    let old_ns = exact(old).unwrap_or(noise::LEAST_UNTIMED_NS);
+/// `old_recovery` is the recovery time beside `old`.
+pub(super) fn has_grown(old: &Value, new: &Value, old_recovery: Option<&Value>) -> bool {
+    let least_ns = noise::least_untimed_ns(old_recovery.and_then(exact).unwrap_or(0));
+    let old_ns = exact(old).unwrap_or(least_ns);
     exact(new).is_some_and(|new_ns| new_ns > 2 * old_ns)
 }
 

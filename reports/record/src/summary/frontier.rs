@@ -112,7 +112,7 @@ impl Drift {
             Some(Drift::Grows)
         } else if (grows || lags) && row.conditions.overload.is_some() {
             Some(Drift::Overloaded)
-        } else if grows && row[Quantity::UntimedWork].n > 0 {
+        } else if is_of_outage(quantity) && row[Quantity::UntimedWork].n > 0 {
             Some(Drift::Untimed)
         } else if grows && row.conditions.input_too_short {
             Some(Drift::CutShort)
@@ -127,6 +127,13 @@ pub fn is_of_replay(quantity: Quantity) -> bool {
     use Quantity::{Detect, Down, Redirect, Restore};
     let is_earlier = matches!(quantity, Down | Detect | Redirect | Restore);
     quantity.is_of_last_fault() && quantity.is_time() && !is_earlier
+}
+
+/// Whether a quantity is the length of an outage or of a recovery, by any definition.
+pub fn is_of_outage(quantity: Quantity) -> bool {
+    use Quantity::{CaughtUp, ClientDowntime, DowntimeAfterHealing, ThroughputRecovery};
+    is_of_replay(quantity)
+        || matches!(quantity, CaughtUp | ClientDowntime | DowntimeAfterHealing | ThroughputRecovery)
 }
 
 /// The job, the load and the faults in the setting of a case. Cases that differ in them are no

@@ -11,5 +11,8 @@ pub fn of_baseline(number: u64) -> u64 {
     number / 4
 }
 
-/// Untimed work below this is not reported, ns. Starting an interpreter takes a little less.
-pub const LEAST_UNTIMED_NS: u64 = 150_000_000;
+/// The least untimed work that is reported beside a recovery time: a tenth of it, and a little more than
+/// it takes to start an interpreter.
+pub fn least_untimed_ns(recovery_ns: u64) -> u64 {
+    (recovery_ns / 10).max(150_000_000)
+}

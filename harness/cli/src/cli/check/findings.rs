@@ -5,7 +5,7 @@ use crate::baseline::{Baseline, Budget, Change, Compared, Digest, Effect, FailOn
 use crate::cli::args::CheckArgs;
 use crate::cli::exit::Exit;
 use crate::cli::output::harmless;
-use aftermath_record::frontier::is_of_replay;
+use aftermath_record::frontier::is_of_outage;
 use aftermath_record::record::{CaseName, CaseResult, Record, Status};
 use aftermath_record::summary::{BaselineChanges, BaselineCheck, Section};
 use aftermath_record::words::{failed_check, plural, run_name, status, untimed_work};
@@ -87,7 +87,7 @@ impl Findings {
             count += usize::from(!exceeded.is_empty());
             exceeded.into_iter().for_each(|line| self.add_wrong(line));
             let mut limited = about.filter_map(Budget::quantity);
-            if let (Some(ns), true) = (row.untimed_work_ns(), limited.any(is_of_replay)) {
+            if let (Some(ns), true) = (row.untimed_work_ns(), limited.any(is_of_outage)) {
                 self.print(&format!("{name}: {}", untimed_work(ns, true)), 0);
             }
         }
