@@ -7,6 +7,9 @@ use aftermath_record::words::{time, untimed_work};
 /// The title of the column that follows the recovery time.
 pub const TITLE: &str = "plus CPU time";
 
+pub const INPUT_TOO_SHORT: &str = "the worst recovery is unknown, because the input ends too early; \
+    make it last for two checkpoints and a recovery";
+
 /// The most untimed work of any run of a row.
 pub fn cell(row: &Row) -> String {
     let work = &row[Quantity::UntimedWork];
@@ -21,11 +24,7 @@ pub fn notes(row: &Row) -> Vec<String> {
         notes.push(untimed_work(work.max, row.runs > 1));
     }
     if row.conditions.input_too_short {
-        notes.push(
-            "the worst recovery is unknown, because the input ends too early; make it last for two \
-             checkpoints and a recovery"
-                .to_owned(),
-        );
+        notes.push(INPUT_TOO_SHORT.to_owned());
     }
     notes
 }

@@ -90,7 +90,7 @@ impl Row {
         let definitions = Definitions::Current { earlier: by_name(records, earlier::values) };
         let values = by_name(records, value::values);
         let settings = settings::of(records);
-        let noise = Noise::of(records);
+        let noise = Noise::of(block.case, records);
         Row {
             seeds: block.seeds.clone(),
             strata: block.strata,

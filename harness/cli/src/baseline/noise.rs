@@ -8,10 +8,12 @@
 
 use super::Row;
 use super::nature::Nature;
-use super::value::{HASHES, PROBE, Value, quantity};
+use super::value::{HASHES, MEAN, PROBE, Value, quantity};
+use aftermath_core::application::Application;
 use aftermath_record::quantity::{Number, Quantity};
 use aftermath_record::record::Record;
 use aftermath_record::summary::noise;
+use aftermath_scenario::config::AnyCase;
 
 /// A count of rows may also differ by this many, because a fault comes a little earlier or later.
 const ROWS: u64 = 2;
@@ -21,12 +23,18 @@ const ROWS: u64 = 2;
 pub struct Noise {
     poll_ns: u64,
     is_charged: bool,
+    /// Whether the input ended before a stepped fault had met the longest recovery.
+    pub is_cut_short: bool,
 }
 
 impl Noise {
-    pub fn of(records: &[&Record]) -> Noise {
-        let poll_ns = records.iter().map(|record| record.poll_ns()).max().unwrap_or(0);
-        Noise { poll_ns, is_charged: records.iter().any(|record| record.is_charged()) }
+    pub fn of(case: AnyCase, records: &[&Record]) -> Noise {
+        let application = case.cluster().and_then(|spec| spec.application.as_ref());
+        Noise {
+            poll_ns: application.map_or(0, Application::shortest_poll_ns),
+            is_charged: records.iter().any(|record| record.is_charged()),
+            is_cut_short: records.iter().any(|record| record.conditions.input_too_short),
+        }
     }
 
     /// Whether the same program may have given both values.
@@ -48,8 +56,9 @@ impl Noise {
             }
             // It is of the reference run, whose machine may have had another speed.
             (_, Some(Quantity::CpuPerInput)) => old.abs_diff(new) <= 3 * allowed,
-            // Whether there is any harm is no matter of degree.
-            (Nature::Harm, _) => old.min(new) > 0 && old.abs_diff(new) <= allowed + ROWS,
+            // Whether there is any harm is no matter of degree, but a mean is rounded.
+            (Nature::Harm, _) if old.min(new) == 0 && !name.starts_with(MEAN) => false,
+            (Nature::Harm, _) => old.abs_diff(new) <= allowed + ROWS,
             (Nature::Scope, _) => false,
             _ => old.abs_diff(new) <= allowed,
         }
@@ -121,7 +130,7 @@ mod tests {
     use super::*;
 
     const MS: u64 = 1_000_000;
-    const CHARGED: Noise = Noise { poll_ns: 50 * MS, is_charged: true };
+    const CHARGED: Noise = Noise { poll_ns: 50 * MS, is_charged: true, is_cut_short: false };
     const ALIKE: Machines = Machines { old_ns: 100, new_ns: 100 };
 
     fn value(number: u64) -> Value {

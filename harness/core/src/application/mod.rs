@@ -50,6 +50,12 @@ pub struct Application {
 }
 
 impl Application {
+    /// About the time between two reads of the output that is read most often.
+    pub fn shortest_poll_ns(&self) -> Nanos {
+        let periods = self.outputs.iter().map(|output| output.period_with(self.messages.len()));
+        periods.min().unwrap_or(Output::PERIOD_NS)
+    }
+
     /// When the last message before the probe is due.
     pub fn last_input_ns(&self) -> Nanos {
         self.messages.iter().rev().nth(1).map_or(0, |message| message.due_ns)

@@ -595,12 +595,6 @@ impl Record {
         self.history.as_ref()?.probe_ns
     }
 
-    /// The longest time between two reads of an output of an application; 0 in any other run.
-    pub fn poll_ns(&self) -> u64 {
-        let outputs = self.application().into_iter().flat_map(|application| &application.outputs);
-        outputs.map(|output| output.period_ns).max().unwrap_or(0)
-    }
-
     /// Whether reports must name no guarantee for this run. The counts are checked too, because
     /// older records have no `unproven`.
     pub fn is_unproven(&self) -> bool {

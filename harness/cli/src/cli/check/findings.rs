@@ -10,6 +10,7 @@ use aftermath_record::record::{CaseName, CaseResult, Record, Status};
 use aftermath_record::summary::{BaselineChanges, BaselineCheck, Section};
 use aftermath_record::words::{failed_check, plural, run_name, status, untimed_work};
 use aftermath_runner::explore::campaign::Outcome;
+use aftermath_terminal::untimed::INPUT_TOO_SHORT;
 
 pub struct Findings {
     /// Empty if the check passed and nothing has changed.
@@ -82,12 +83,15 @@ impl Findings {
         let mut count = 0;
         for (name, row) in now {
             let about = baseline.budgets.iter().filter(|budget| budget.is_about(name));
-            let exceeded: Vec<_> =
-                about.clone().filter_map(|budget| budget.exceeded(name, row)).collect();
+            let limits_outage = about.clone().filter_map(Budget::quantity).any(is_of_outage);
+            let mut exceeded: Vec<_> =
+                about.filter_map(|budget| budget.exceeded(name, row)).collect();
+            if limits_outage && row.noise.is_cut_short {
+                exceeded.push(format!("{name}: no budget of a time is met: {INPUT_TOO_SHORT}"));
+            }
             count += usize::from(!exceeded.is_empty());
             exceeded.into_iter().for_each(|line| self.add_wrong(line));
-            let mut limited = about.filter_map(Budget::quantity);
-            if let (Some(ns), true) = (row.untimed_work_ns(), limited.any(is_of_outage)) {
+            if let (Some(ns), true) = (row.untimed_work_ns(), limits_outage) {
                 self.print(&format!("{name}: {}", untimed_work(ns, true)), 0);
             }
         }

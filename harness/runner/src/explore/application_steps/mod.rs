@@ -43,6 +43,8 @@ pub struct SteppedApplication<'a> {
     window: Range<Nanos>,
     input_gap_ns: Nanos,
     last_input_ns: Nanos,
+    /// A recovery ends with a row, so its time is no more exact than the inputs and the polls.
+    resolution_ns: Nanos,
 }
 
 impl<'a> SteppedApplication<'a> {
@@ -67,6 +69,7 @@ impl<'a> SteppedApplication<'a> {
             window,
             input_gap_ns,
             last_input_ns,
+            resolution_ns: input_gap_ns + application.shortest_poll_ns(),
         })
     }
 
@@ -143,16 +146,15 @@ impl<'a> SteppedApplication<'a> {
     /// Whether a longer input could show a longer recovery: one has outlasted this input, or they grow.
     fn is_cut_short(&self, steps: &[JudgedRun]) -> bool {
         let mut times = Vec::new();
-        let mut poll_ns = 0;
+        let down_ns = self.case.config.faults[self.fault].for_ns.unwrap_or(0);
         for JudgedRun { record, .. } in steps {
             let Some(time) = Quantity::NormalAgain.read(record) else { continue };
             if started_ns(record) + time.at_least() > self.last_input_ns {
                 return true;
             }
-            times.push(time.at_least());
-            poll_ns = poll_ns.max(record.poll_ns());
+            times.push(time.at_least().saturating_sub(down_ns));
         }
-        growth::may_grow(&times, poll_ns)
+        growth::may_grow(&times, self.resolution_ns, self.spec.computing.is_some())
     }
 
     /// Whether a program makes a file durable for the first time only after the inputs.
