@@ -39,6 +39,9 @@ pub fn step_fault(case: &mut ServiceCase, row: &Row) -> Result<(), Unstepped> {
     if fault.at.is_awaited() {
         return Err(Unstepped::Impossible("the fault waits for a step"));
     }
+    if fault.at == FaultAt::Instant(Time(0)) {
+        return Err(Unstepped::Impossible("the fault starts with the run"));
+    }
     let from_ns = application.last_input_ns() / PARTS;
     let recovery_ns = row[Quantity::NormalAgain].max.max(fault.for_ns.unwrap_or(0));
     if from_ns.saturating_add(recovery_ns.saturating_mul(2)) >= application.last_input_ns() {

@@ -102,17 +102,8 @@ fn fault(
         settings.key_error(&format!("{path}.at.stepped_from"), wrong.help(help));
         return None;
     }
-    if let FaultAt::Stepped { stepped_from, .. } = said.at
-        && let Some(application) = cluster.and_then(|spec| spec.application.as_ref())
-        && stepped_from.ns().saturating_add(said.for_ns.unwrap_or(0)) >= application.last_input_ns()
-    {
-        let last = format_duration(application.last_input_ns());
-        let wrong =
-            Problem::new(format!("the inputs end at {last}, before the first step has healed"));
-        let help =
-            "raise `count` of the input, so that it lasts for two checkpoints and a recovery";
-        settings.key_error(&format!("{path}.at.stepped_from"), wrong.help(help));
-        return None;
+    if let Some(application) = cluster.and_then(|spec| spec.application.as_ref()) {
+        check_steps(settings, number, &said, application.last_input_ns())?;
     }
     if let FaultAt::Repeated { every, .. } = said.at {
         if Subject::of(settings) != Subject::Service {
@@ -159,4 +150,32 @@ fn rejection(
             .and_then(|backend| backend.require(feature).err())
             .map_or(general, super::unsupported),
     )
+}
+
+/// Checks the stepped fault of an application, if this is one. Returns `None` after an error.
+fn check_steps(
+    settings: &Settings,
+    number: usize,
+    fault: &FaultConfig,
+    last_input_ns: Nanos,
+) -> Option<()> {
+    let FaultAt::Stepped { stepped_from, span, .. } = fault.at else { return Some(()) };
+    let written = settings.get("fault").and_then(Value::as_array).map_or(0, Vec::len);
+    let is_spread = |other: usize| {
+        let has = |key| settings.get(&format!("fault.{other}.at.{key}")).is_some();
+        other != number && (has("stepped_from") || has("strata"))
+    };
+    let last_ns = stepped_from.ns().saturating_add(span.map_or(0, |span| span.ns()));
+    let problem = if (0..written).any(is_spread) {
+        Problem::new("a case can have only one fault with `strata` or `stepped_from`")
+            .help("let the others follow it, with at = { after = \"1s\" }")
+    } else if last_ns.saturating_add(fault.for_ns.unwrap_or(0)) >= last_input_ns {
+        let last = format_duration(last_input_ns);
+        Problem::new(format!("the inputs end at {last}, before the steps have healed"))
+            .help("raise `count` of the input, so that it lasts for two checkpoints and a recovery")
+    } else {
+        return Some(());
+    };
+    settings.key_error(&format!("fault.{number}.at.stepped_from"), problem);
+    None
 }

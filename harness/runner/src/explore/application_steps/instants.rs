@@ -25,6 +25,9 @@ const INPUTS_BETWEEN: u64 = 3;
 /// Seldom calls are one burst if less than one part in so many of their period lies between them.
 const BURST_PARTS: u64 = 4;
 
+/// The first so many of [`instants_around`] decide the worst case of a burst.
+const NEEDED: usize = 3;
+
 /// Where one run has its fault.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Instant<'a> {
@@ -35,7 +38,7 @@ pub enum Instant<'a> {
 pub struct Chosen<'a> {
     /// In the order of their times.
     pub instants: Vec<Instant<'a>>,
-    /// Whether the program has a cycle, and each of its bursts has an instant before it.
+    /// Whether the program has a cycle, and each of its bursts has the instants that it needs.
     pub is_whole: bool,
 }
 
@@ -71,26 +74,27 @@ pub fn choose<'a>(
     // Each burst gets its most telling call before any gets a second one.
     let mut ranked = Vec::new();
     for (place, burst) in bursts.iter().enumerate() {
-        let calls = calls_to_follow(burst).into_iter().enumerate();
-        ranked.extend(calls.map(|(rank, index)| ((burst.is_opaque, rank, place), index)));
+        let around = instants_around(burst, points, input_gap_ns).into_iter().enumerate();
+        ranked.extend(around.map(|(rank, instant)| ((burst.is_opaque, rank, place), instant)));
     }
-    ranked.sort_unstable();
+    ranked.sort_by_key(|(order, _)| *order);
     let mut instants = Vec::new();
-    for (_, index) in ranked {
-        let instant = Instant::After(points[index]);
-        if instants.len() < room
-            && window.contains(&instant.at_ns())
-            && !instants.contains(&instant)
-        {
+    let mut is_whole = !bursts.is_empty();
+    for ((_, rank, _), instant) in ranked {
+        if !window.contains(&instant.at_ns()) || instants.contains(&instant) {
+            continue;
+        }
+        if instants.len() < room {
             instants.push(instant);
+        } else if rank < NEEDED {
+            is_whole = false;
         }
     }
-    let known = bursts.iter().filter(|burst| !burst.is_opaque).count();
     let period_ns = bursts.first().map(|burst| burst.period_ns);
     instants.extend(spread(&window, period_ns, (count - 2 - instants.len()) as u64));
     instants.extend([window.start, window.end].map(|at_ns| Instant::At { at_ns, weight_ppm: 0 }));
     instants.sort_by_key(Instant::at_ns);
-    Chosen { instants, is_whole: (1..=room).contains(&known) }
+    Chosen { instants, is_whole }
 }
 
 /// One burst for each kind of seldom call, the most telling first.
@@ -131,13 +135,25 @@ fn is_sized(point: &Point) -> bool {
     matches!(point.action, Action::Send(Message::Sized(_)))
 }
 
-/// The points after which a fault meets a burst: before it, before its last call, after that call, and
+/// The instants at which a fault meets a burst: before it, before its last call, after that call, and
 /// before the others.
-fn calls_to_follow(burst: &Burst) -> Vec<usize> {
-    let (first, last) = (burst.calls[0], burst.calls[burst.calls.len() - 1]);
-    let others = burst.calls.iter().rev().map(|index| index.checked_sub(1));
-    let all = [first.checked_sub(1), last.checked_sub(1), Some(last)].into_iter().chain(others);
-    all.flatten().collect()
+fn instants_around<'a>(
+    burst: &Burst,
+    points: &[&'a Point],
+    input_gap_ns: Nanos,
+) -> Vec<Instant<'a>> {
+    let before = |index: usize| {
+        let at_ns = points[index].at_ns;
+        match points[..index].last() {
+            Some(previous) if at_ns - previous.at_ns <= input_gap_ns => Instant::After(previous),
+            // A job that only reads files makes no call between its checkpoints.
+            _ => Instant::At { at_ns: at_ns.saturating_sub(input_gap_ns / 2), weight_ppm: 0 },
+        }
+    };
+    let last = burst.calls[burst.calls.len() - 1];
+    let mut instants = vec![before(burst.calls[0]), before(last), Instant::After(points[last])];
+    instants.extend(burst.calls.iter().rev().map(|index| before(*index)));
+    instants
 }
 
 /// Spreads instants evenly over the end of a window. They cover whole periods, and no two have the
@@ -197,6 +213,15 @@ mod tests {
     fn a_checkpoint_of_one_call_gets_a_fault_on_each_side() {
         let points = job(2 * SECOND, &[Action::Send(Message::Named("OffsetCommit".into()))]);
         assert_eq!(followed(&points), (vec![6 * SECOND, 6 * SECOND + 1], true));
+    }
+
+    #[test]
+    fn a_job_without_other_calls_gets_a_fault_at_a_time_before_its_checkpoint() {
+        let mut points = job(2 * SECOND, &[Action::Send(Message::Named("COMMIT".into()))]);
+        points.retain(|point| matches!(point.action, Action::Send(_)));
+        let chosen = choose(&Vec::from_iter(&points), SECOND..8 * SECOND, GAP_NS, 16);
+        let before = Instant::At { at_ns: 6 * SECOND + 1 - GAP_NS / 2, weight_ppm: 0 };
+        assert!(chosen.instants.contains(&before));
     }
 
     #[test]

@@ -12,7 +12,7 @@ use crate::plan::swarm::hosts::end;
 use crate::subject::JudgedRun;
 use crate::subject::generated::with_faults;
 use crate::subject::workload::WorkloadSubject;
-use aftermath_core::cluster::ClusterSpec;
+use aftermath_core::cluster::{ClusterSpec, FOLLOWER, LEADER};
 use aftermath_core::computing::EarlierCharges;
 use aftermath_core::points::{Action, FileChange, Point};
 use aftermath_core::workload::Recorded;
@@ -131,8 +131,12 @@ impl<'a> SteppedApplication<'a> {
     /// The case with its fault at one instant.
     fn placed(&self, instant: &Instant) -> ServiceCase {
         let mut faults = self.case.config.faults.clone();
+        let is_probed =
+            faults[self.fault].place.names().any(|name| [LEADER, FOLLOWER].contains(&name));
         faults[self.fault].at = match instant {
             Instant::At { at_ns, .. } => FaultAt::Instant(Time(*at_ns)),
+            // A node that is halted at a step answers no probe.
+            Instant::After(point) if is_probed => FaultAt::Instant(Time(point.at_ns)),
             Instant::After(point) => FaultAt::Step {
                 step: point.name(),
                 node: PointNodes(vec![end(&point.node)]),
