@@ -68,6 +68,14 @@ impl World {
         }
         usually_passes(&call)
     }
+
+    /// Whether a thread has stopped at a call only because files are listed.
+    pub fn is_only_listed(&self, id: Tracee) -> bool {
+        self.supervisor.watches_files() && {
+            let call = self.call_of(id);
+            takes_path(call.number) && usually_passes(&call)
+        }
+    }
 }
 
 fn takes_path(number: c_long) -> bool {

@@ -157,7 +157,8 @@ impl World {
         if std::mem::take(&mut self.thread(id).meter.is_held) {
             return Ok(true);
         }
-        Ok(self.run_to_call(id)? && !self.starts_computing(id))
+        // The run for an archive must count the same calls as the one whose charges it has.
+        Ok(self.run_to_call(id)? && (self.is_only_listed(id) || !self.starts_computing(id)))
     }
 
     /// Tries the call at which a thread has stopped. An interrupted call is `Unscheduled`.

@@ -116,10 +116,13 @@ pub fn write(
     Ok(smaller)
 }
 
-/// The scenario in the folder of a run, if the run is of an aimed search. Its seed does not repeat it.
+/// The scenario in the folder of a run, if the run is of an aimed search or a step. Its seed does not
+/// repeat it.
 fn own_scenario(dir: &Path, record: &Record, block: &Block) -> Option<PathBuf> {
     let AnyCase::Service(case) = block.case else { return None };
-    aimed_cluster(case)?;
+    if aimed_cluster(case).is_none() && record.step.is_none() {
+        return None;
+    }
     Some(dir.join(record.history.as_ref()?.folder.as_ref()?).join(SCENARIO))
 }
 

@@ -157,6 +157,9 @@ impl RealRuns {
         if let (Origin::Search, Some(folder)) = (origin, &folder) {
             let file = path_word(&folder.join(SCENARIO).to_string_lossy());
             run.record.replay = format!("{} replay {file}", subject.scenario.registry.program());
+            if let Some(demanded) = subject.scenario.demanded {
+                run.record.replay += &format!(" --guarantee {}", demanded.name());
+            }
         }
         self.name_charges(&mut run.record);
         self.write_in(subject, id, |folder| write(folder, subject, &run, origin));
