@@ -104,7 +104,7 @@ pub struct Sample {
     /// The index of the node.
     pub node: usize,
     pub cpu_ns: Nanos,
-    /// The bytes that it has written to files, except to its standard output and error.
+    /// The bytes that it has written to files, except to a `*.log` that is its standard output or error.
     pub written_bytes: u64,
 }
 

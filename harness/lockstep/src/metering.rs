@@ -7,6 +7,7 @@
 use crate::accounts::period_of;
 use crate::call::{Call, MICROSECOND};
 use crate::file::Inode;
+use crate::points::path_of;
 use crate::thread::Origin;
 use crate::world::World;
 use aftermath_interpose::trace::step::Tracee;
@@ -81,7 +82,9 @@ impl World {
     /// Counts the bytes that a call has written to the file `fd`.
     pub fn count_written(&mut self, call: &Call, fd: c_int, inode: Inode, bytes: u64) {
         let Some(host) = self.metered_host(call.process) else { return };
-        if ![STDOUT_FILENO, STDERR_FILENO].contains(&fd) {
+        let is_log = [STDOUT_FILENO, STDERR_FILENO].contains(&fd)
+            && path_of(call, fd).is_some_and(|path| path.extension() == Some("log".as_ref()));
+        if !is_log {
             self.accounts.sample(host, self.time.now).written_bytes += bytes;
         }
         if self.accounts.computing.is_some() {
