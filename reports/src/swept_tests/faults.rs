@@ -31,9 +31,9 @@ fn each_fault_has_its_sentence_and_its_lines_in_the_diagram() {
             "0 ms ✕ worker1 got an error reply, before its effect +10 ms worker1 exited",
         ),
         (
-            run("overlap", Some("while its copy went through")),
-            "held up at INSERT payments while its copy went through",
-            "reply to XACK orders 0 ms ✕ worker1 was held up while its copy went through +500 ms \
+            run("overlap", Some("while its copy came in")),
+            "held up at INSERT payments while its copy came in",
+            "reply to XACK orders 0 ms ✕ worker1 was held up while its copy came in +500 ms \
              worker1 → db1: INSERT payments, held until now",
         ),
         (

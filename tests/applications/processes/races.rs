@@ -42,7 +42,7 @@ fn a_copy_finds_check_then_act_and_only_the_next_input_finds_a_lost_update() {
     let oversold = run("read-modify-write", "next");
     assert_eq!((oversold.status, oversold.counts.wrong), (Status::Broken, 1));
     let causes = &oversold.application().unwrap().causes;
-    assert_eq!(causes, &["buyers-2 and buyers-3 give this in neither order"]);
+    assert_eq!(causes, &["neither order of buyers-2 and buyers-3 gives this"]);
 }
 
 #[test]

@@ -79,7 +79,7 @@ fn manner(
     }
     let pair = recorded.application.overlaps.iter().find(|pair| pair.fault == number)?;
     let rival = &spec.application.as_ref()?.messages[pair.rival].id;
-    Some(format!("while {} went through", if pair.held == pair.rival { "its copy" } else { rival }))
+    Some(format!("while {} came in", if pair.held == pair.rival { "its copy" } else { rival }))
 }
 
 /// The request that fails at a point. A message that answers none stands for itself.

@@ -70,7 +70,7 @@ pub struct StepFault {
     /// What it did next without the fault, in short: "INSERT payments". Only a sweep knows that.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub before: Option<String>,
-    /// How the fault was set, as words that follow its place: "while its copy went through" for an
+    /// How the fault was set, as words that follow its place: "while its copy came in" for an
     /// overlap, or "after its effect" for an error reply.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub manner: Option<String>,

@@ -72,7 +72,7 @@ pub fn explain(comparison: &Comparison, group: &[usize]) -> Result<Explained, St
             let remedy = "if the outputs need not agree on that, write `independent = true` in one";
             nearest.remedies.push(remedy.to_string());
         } else if may_swap(first) {
-            nearest.causes.push(format!("{held} and {rival} give this in neither order"));
+            nearest.causes.push(format!("neither order of {held} and {rival} gives this"));
         }
     }
     Ok(nearest)
