@@ -39,4 +39,7 @@ pub enum StallOrder {
     End { fault: usize },
     /// Answers with the number of stalls that a fault has caused.
     Count { fault: usize },
+    /// Answers 1 if the lock of the thread that a fault has stalled between two transactions made a
+    /// commit fail, and 0 otherwise.
+    HasObstructed { fault: usize },
 }

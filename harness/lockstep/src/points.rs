@@ -50,6 +50,8 @@ impl World {
         let locked = path_of(call, call.int(0))?;
         let path = Some(PathBuf::from(lock.guarded_file(call, &locked.to_string_lossy())?));
         self.report(host, Event::File { change: FileChange::Lock, path });
+        let in_a_row = &mut self.thread(call.thread).transactions_in_a_row;
+        *in_a_row = in_a_row.saturating_add(1);
         Some(lock)
     }
 
@@ -66,6 +68,7 @@ impl World {
             match (event, host) {
                 (SocketEvent::Closed(socket), _) => self.supervisor.forget_socket(socket),
                 (SocketEvent::Moved(transfer), Some(host)) => {
+                    self.thread(call.thread).transactions_in_a_row = 0;
                     // `splice` has already passed the bytes on, so they can no longer be lost.
                     let can_be_lost = !transfer.is_sent && call.number != SYS_splice;
                     let event = Event::Transfer { transfer, can_be_lost };

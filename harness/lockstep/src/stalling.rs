@@ -44,6 +44,7 @@ impl World {
                 }
             },
             StallOrder::Count { fault } => self.stalls.count(fault),
+            StallOrder::HasObstructed { fault } => self.stalls.obstructions.contains(&fault).into(),
         }
     }
 

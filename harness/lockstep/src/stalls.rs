@@ -4,7 +4,7 @@
 use crate::call::MILLISECOND;
 use crate::preemption::Preemption;
 use aftermath_interpose::trace::step::Tracee;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
 #[derive(Default)]
@@ -15,6 +15,8 @@ pub struct Stalls {
     pub drawn: BTreeMap<usize, DrawnThread>,
     /// The threads that a fault stalls at the start of a [transaction](crate::transactions).
     pub transactions: BTreeMap<Tracee, Transaction>,
+    /// The faults whose thread, stalled between two transactions, has not made way for a commit.
+    pub obstructions: BTreeSet<usize>,
     pub preemptions: BTreeMap<usize, Preemption>,
     /// By fault, the number of its stalls.
     counts: BTreeMap<usize, u64>,
@@ -40,6 +42,9 @@ pub enum Transaction {
 
 #[derive(Clone)]
 pub struct Reader {
+    pub fault: usize,
+    /// Whether it comes straight from another transaction, so that no earlier step has its effect.
+    pub is_between_transactions: bool,
     pub database: PathBuf,
     /// The thread that has begun a commit in this database, and so waits for the reader.
     pub writer: Option<Tracee>,

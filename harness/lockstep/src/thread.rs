@@ -33,6 +33,8 @@ pub struct Thread {
     pub idle_calls: i64,
     /// When it last finished a scheduled call.
     pub last_call_ns: i64,
+    /// The transactions that it has begun under a lock of a file since it last sent or received.
+    pub transactions_in_a_row: u32,
     /// Its unscheduled calls since the last other call that stopped.
     pub unscheduled_calls: u32,
     /// Set while it has not taken a signal from the watchdog, to the most instructions of a round
@@ -116,6 +118,7 @@ impl Thread {
             pending: 0,
             idle_calls: 0,
             last_call_ns: 0,
+            transactions_in_a_row: 0,
             unscheduled_calls: 0,
             interruption: None,
             spin: None,

@@ -10,7 +10,8 @@
 //! With a rollback journal, the program would see a refusal. So the thread gets its lock, and is
 //! stalled at its next call. That lock keeps others from committing. Once a writer sleeps to wait for
 //! it, the thread goes on, finds the database busy and gives its lock up. It is stalled again when it
-//! sleeps or sends.
+//! sleeps or sends. A writer without a busy timeout fails instead, and so never overtakes the thread.
+//! That is reported as an obstruction, because the run then shows nothing about a race.
 
 use crate::call::{Call, OnSignal, Outcome};
 use crate::locks::Lock;
@@ -36,7 +37,13 @@ impl World {
     ) -> Option<Outcome> {
         let has_wal = lock.is_of_wal_reader();
         let database = if has_wal { None } else { path_of(call, call.int(0)) };
-        let journaled = database.map(|database| Reader { database, writer: None });
+        let is_between_transactions = self.threads[&call.thread].transactions_in_a_row > 1;
+        let journaled = database.map(|database| Reader {
+            fault,
+            is_between_transactions,
+            database,
+            writer: None,
+        });
         let locking = Transaction::Locking { fault, for_ns, journaled };
         self.stalls.transactions.insert(call.thread, locking);
         has_wal.then_some(BUSY)
@@ -73,21 +80,24 @@ impl World {
     /// Lets each stalled reader go on whose lock makes the caller wait.
     pub fn make_way_for(&mut self, call: &Call) {
         let mut woken = Vec::new();
-        for (reader, transaction) in &mut self.stalls.transactions {
+        for (thread, transaction) in &mut self.stalls.transactions {
             let is_stalled = matches!(transaction, Transaction::Reading(_));
-            let (Transaction::Reading(Reader { database, writer })
-            | Transaction::Locking { journaled: Some(Reader { database, writer }), .. }) =
-                transaction
+            let (Transaction::Reading(reader)
+            | Transaction::Locking { journaled: Some(reader), .. }) = transaction
             else {
                 continue;
             };
-            if is_stalled && *writer == Some(call.thread) && SLEEPS.contains(&call.number) {
+            if is_stalled && reader.writer == Some(call.thread) && SLEEPS.contains(&call.number) {
+                self.stalls.obstructions.remove(&reader.fault);
                 *transaction = Transaction::MakingWay;
-                woken.push(*reader);
+                woken.push(*thread);
             } else if Lock::of(call).is_some_and(Lock::is_of_commit)
-                && path_of(call, call.int(0)).as_ref() == Some(database)
+                && path_of(call, call.int(0)).as_ref() == Some(&reader.database)
             {
-                *writer = Some(call.thread);
+                reader.writer = Some(call.thread);
+                if reader.is_between_transactions {
+                    self.stalls.obstructions.insert(reader.fault);
+                }
             }
         }
         for reader in woken.iter().filter_map(|reader| self.threads.get(reader)) {

@@ -106,6 +106,14 @@ fn a_held_transaction_lets_other_threads_commit_without_a_write_ahead_log() {
     assert_eq!(statuses, [Status::Held, Status::Broken].into());
 }
 
+/// The other request fails at its first commit, so no run can show the race that this design has.
+#[test]
+#[ignore = "gate"]
+fn threads_that_never_wait_for_a_rollback_journal_are_inconclusive() {
+    let statuses = statuses_with_journal("threads", "counts visits and never waits");
+    assert_eq!(statuses, [Status::Held, Status::Inconclusive].into());
+}
+
 mod wide {
     use super::*;
 

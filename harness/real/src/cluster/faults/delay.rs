@@ -9,6 +9,9 @@ use crate::error::Result;
 use std::thread;
 use std::time::Duration;
 
+const OBSTRUCTED: &str = "a race between two transactions of SQLite could not be tried, because \
+    the other request does not wait for a busy database; set a busy timeout, or `journal_mode = wal`";
+
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum DelayFault {
     /// `thread-stall`.
@@ -40,6 +43,9 @@ pub fn heal(fault: DelayFault, target: &Target) {
     }
     if let Some(effect) = effect(fault, target) {
         target.report(&effect);
+    }
+    if fault == DelayFault::Overlap && Order::HasObstructed(target.fault).give() == 1 {
+        target.run.doubt(OBSTRUCTED.to_string());
     }
 }
 

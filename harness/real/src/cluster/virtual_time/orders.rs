@@ -68,6 +68,8 @@ pub enum Order {
     EndDelay(usize),
     /// Answers with the number of times that this fault has stalled a thread.
     Stalls(usize),
+    /// Answers 1 if the thread that this fault has stalled made the commit of another one fail.
+    HasObstructed(usize),
     /// Answers 0 if this fault has delayed no message, and else with its receiver plus one.
     ReceiverOfDelayed(usize),
     /// Answers with the node's own port at the step of this fault, or with 0 if that has no socket.

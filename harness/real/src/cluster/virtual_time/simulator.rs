@@ -178,6 +178,9 @@ impl Supervisor for Faults {
             Order::StartDelay { fault, node } => return Ok(self.delays.start(fault, node, now_ns)),
             Order::EndDelay(fault) => return Ok(self.delays.end(fault, now_ns)),
             Order::Stalls(fault) => return Ok(Answer::Stall(StallOrder::Count { fault })),
+            Order::HasObstructed(fault) => {
+                return Ok(Answer::Stall(StallOrder::HasObstructed { fault }));
+            }
             Order::ReceiverOfDelayed(fault) => {
                 let receiver = self.delays.receiver(fault);
                 return Ok(Answer::Number(receiver.map_or(0, |host| host as u64 + 1)));
