@@ -70,6 +70,16 @@ impl Lock {
     }
 }
 
+/// Whether a call gives up the lock that [begins a commit](Lock::is_of_commit).
+pub fn ends_commit(call: &Call) -> bool {
+    call.number == SYS_fcntl
+        && matches!(call.int(1), F_SETLK | F_OFD_SETLK)
+        && call
+            .thread
+            .read(call.pointer(2))
+            .is_ok_and(|[kind, start]| c_int::from(kind as i16) == F_UNLCK && start == PENDING)
+}
+
 /// Whether the database that a call locks has a write-ahead log.
 fn has_wal(call: &Call) -> bool {
     let mut version = [0];

@@ -14,7 +14,7 @@
 //! That is reported as an obstruction, because the run then shows nothing about a race.
 
 use crate::call::{Call, OnSignal, Outcome};
-use crate::locks::Lock;
+use crate::locks::{Lock, ends_commit};
 use crate::points::path_of;
 use crate::stalls::{Reader, Transaction};
 use crate::world::World;
@@ -91,6 +91,9 @@ impl World {
                 self.stalls.obstructions.remove(&reader.fault);
                 *transaction = Transaction::MakingWay;
                 woken.push(*thread);
+            } else if reader.writer == Some(call.thread) && ends_commit(call) {
+                // Its commit has failed, so a later sleep is no wait for this reader.
+                reader.writer = None;
             } else if Lock::of(call).is_some_and(Lock::is_of_commit)
                 && path_of(call, call.int(0)).as_ref() == Some(&reader.database)
             {

@@ -134,6 +134,8 @@ mod wide {
         }
         let impatient = statuses_with_journal("processes", "counts visits and never waits");
         assert!(impatient.contains(&Status::Broken), "{impatient:?}");
+        let repeating = statuses_with_journal("threads", "counts visits and starts again");
+        assert_eq!(repeating, [Status::Held, Status::Inconclusive].into());
     }
 
     #[test]

@@ -7,6 +7,7 @@
 | counts visits | the same, but a write of another table comes first |
 | counts visits and waits | the same, and time passes between that write and the read |
 | counts visits and never waits | the same, and a busy database fails the request |
+| counts visits and starts again | the same, and a busy database makes the request start again |
 | two locks | the same, but the read has a transaction of its own |
 | one seat | the same, and the later one replaces the first as the only owner |
 | lock | the second waits |
@@ -41,7 +42,7 @@ main_connection.close()
 
 
 def connect():
-    timeout = 0 if DESIGN in ("try-lock", "counts visits and never waits") else 5
+    timeout = 0 if DESIGN.endswith(("try-lock", "never waits", "starts again")) else 5
     return closing(sqlite3.connect("app.db", isolation_level=None, timeout=timeout))
 
 
@@ -100,10 +101,20 @@ def handle(buyer):
     return 204
 
 
+def handle_or_start_again(buyer):
+    while True:
+        try:
+            return handle(buyer)
+        except sqlite3.OperationalError:
+            if not DESIGN.endswith("starts again"):
+                raise
+            time.sleep(0.05)
+
+
 class Api(BaseHTTPRequestHandler):
     def do_POST(self):
         order = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
-        self.send_response(handle(order["id"]))
+        self.send_response(handle_or_start_again(order["id"]))
         self.end_headers()
 
 
