@@ -133,6 +133,14 @@ fn high_availability_is_recognised_by_the_name_of_its_class() {
 }
 
 #[test]
+fn the_mode_standalone_is_no_high_availability() {
+    let mut cluster = orders();
+    let settings = cluster.at("jobmanager/config").as_array_mut().unwrap();
+    settings.push(json!({"key": "high-availability", "value": "standalone"}));
+    assert_eq!(Import::of(&cluster, &[]).cases()[2], "at least once, JobManager, if HA");
+}
+
+#[test]
 fn the_page_of_a_real_job_leads_with_its_downtime_and_says_things_once() {
     let scratch = Scratch::new("flink-page");
     let file = scratch.write(

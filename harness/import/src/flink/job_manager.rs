@@ -45,7 +45,7 @@ pub fn loss(settings: &mut Settings, timeout: u64, has_plain_cases: bool) -> Los
 
 fn name_and_gap(settings: &mut Settings) -> Loss {
     let service = settings.peek(HIGH_AVAILABILITY).unwrap_or("none").to_lowercase();
-    if service == "none" {
+    if ["none", "standalone"].contains(&service.as_str()) {
         settings.guess(format!(
             "No high availability is configured, so the job does not resume from its checkpoints \
              if its JobManager is lost. The cases \"if HA\" show what it would do, with a \

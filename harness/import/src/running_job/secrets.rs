@@ -53,7 +53,8 @@ pub fn is_harmless_setting(key: &str, value: &str) -> bool {
 pub fn high_availability(value: &str) -> &'static str {
     let value = value.to_lowercase();
     let known = ["kubernetes", "zookeeper"].into_iter().find(|word| value.contains(word));
-    known.unwrap_or(if value == "none" { "none" } else { "true" })
+    let is_off = ["none", "standalone"].contains(&value.as_str());
+    known.unwrap_or(if is_off { "none" } else { "true" })
 }
 
 /// Whether a text is a number, a duration or a size.
