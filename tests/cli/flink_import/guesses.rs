@@ -78,7 +78,7 @@ fn the_last_restart_gives_the_speed_of_a_restore() {
 fn a_restart_that_may_have_had_another_state_gives_only_a_guess() {
     type Change = fn(&mut Cluster);
     let of_writes = "an instance restores its state as fast as it writes it";
-    let cases: [(&str, Change); 5] = [
+    let cases: [(&str, Change); 6] = [
         ("9.33MB a second if the state was as large as today", |cluster| {
             cluster.at("JOB/checkpoints")["history"].as_array_mut().unwrap().pop();
         }),
@@ -88,13 +88,16 @@ fn a_restart_that_may_have_had_another_state_gives_only_a_guess() {
         }),
         // No store delivers 20 MB in a millisecond.
         (of_writes, |cluster| {
-            cluster.at("JOB/checkpoints")["history"].as_array_mut().unwrap().pop();
             for subtask in cluster.of_vertex(1, "")["subtasks"].as_array_mut().unwrap() {
                 subtask["status-duration"]["INITIALIZING"] = json!(1);
             }
         }),
         (of_writes, |cluster| {
             cluster.at("JOB/checkpoints")["latest"]["restored"]["is_savepoint"] = json!(true);
+        }),
+        (of_writes, |cluster| {
+            let local = json!({"key": "execution.state-recovery.from-local", "value": "true"});
+            cluster.at("jobmanager/config").as_array_mut().unwrap().push(local);
         }),
         // Only tasks of another region were restarted.
         (of_writes, |cluster| {

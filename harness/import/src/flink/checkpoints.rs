@@ -12,7 +12,8 @@ const TIMEOUT: &str = "execution.checkpointing.timeout";
 const TOLERATED: &str = "execution.checkpointing.tolerable-failed-checkpoints";
 const INCREMENTAL: Names = &["execution.checkpointing.incremental", "state.backend.incremental"];
 const BACKEND: Names = &["state.backend.type", "state.backend"];
-const LOCAL: Names = &["execution.state-recovery.from-local", "state.backend.local-recovery"];
+pub const LOCAL_RECOVERY: Names =
+    &["execution.state-recovery.from-local", "state.backend.local-recovery"];
 const UNALIGNED: Names =
     &["execution.checkpointing.unaligned.enabled", "execution.checkpointing.unaligned"];
 
@@ -40,7 +41,7 @@ pub fn read(settings: &mut Settings) -> Checkpoints {
         (true, false) => "aligned",
     };
     let snapshots = if is_incremental(settings) { "incremental" } else { "full" };
-    let local_recovery = if settings.flag(LOCAL, false) { "yes" } else { "no" };
+    let local_recovery = if settings.flag(LOCAL_RECOVERY, false) { "yes" } else { "no" };
     let timeout = time(settings.limit(&[TIMEOUT], 10 * MINUTE, 10));
     let tolerated = settings.number(&[TOLERATED], 0, 0).min(ATTEMPTS_MAX);
     let mut options = format!(

@@ -12,6 +12,7 @@ mod restarts;
 mod syntax;
 mod version;
 
+pub(super) use checkpoints::LOCAL_RECOVERY;
 pub(super) use job::{Deployment, Sink, SinkKind, credits, job};
 pub(super) use job_manager::HIGH_AVAILABILITY;
 pub(super) use version::Version;

@@ -6,11 +6,12 @@
 use super::capture::{Capture, running};
 use super::storage::{LARGE_STATE, Storage, USUAL_BANDWIDTH};
 use super::tables::size;
+use crate::flink::LOCAL_RECOVERY;
 use crate::scenario::{line, quoted};
 
 /// The time of a restore says little about a state that has grown by more than this factor since.
 const GROWTH_MAX: f64 = 2.0;
-/// A faster restore of an unknown size was that of a smaller state, bytes per second.
+/// A faster restore read a local disk or a smaller state, bytes per second.
 const CREDIBLE_SPEED_MAX: u64 = 1_000_000_000;
 
 pub struct Restore {
@@ -61,6 +62,11 @@ impl Restore {
 
 /// The speed of the slowest instance of the vertex with the largest state, for which all wait.
 fn of_last_restart(capture: &Capture) -> Option<Restore> {
+    // That restart may have found its state on the local disk, which a lost TaskManager takes with it.
+    let mut local = capture.settings.iter().filter(|it| LOCAL_RECOVERY.contains(&it.key.as_str()));
+    if local.any(|setting| setting.value.eq_ignore_ascii_case("true")) {
+        return None;
+    }
     let latest = &capture.checkpoints.latest;
     // A savepoint can have another format, which takes much longer to load.
     let restored = latest.restored.as_ref().filter(|restored| !restored.is_savepoint)?;
@@ -90,6 +96,5 @@ fn of_last_restart(capture: &Capture) -> Option<Restore> {
         None => (state, Origin::TimedWithoutSize { duration }),
     };
     let speed = (bytes.saturating_mul(1_000) / duration).max(1);
-    let is_credible = then.is_some() || speed <= CREDIBLE_SPEED_MAX;
-    (bytes >= LARGE_STATE && is_credible).then_some(Restore { speed, origin })
+    (bytes >= LARGE_STATE && speed <= CREDIBLE_SPEED_MAX).then_some(Restore { speed, origin })
 }
