@@ -201,3 +201,15 @@ fn a_plain_sink_beside_a_transactional_one_has_its_own_duplicates() {
         assert!(ran.unwrapped().contains("The job is not exactly once"), "{ran:?}");
     }
 }
+
+#[test]
+fn of_two_writers_with_one_committer_one_is_plain() {
+    let writers = [("lake: Writer", ROWS), ("alerts: Writer", ROWS)];
+    let import = import(&job(&[
+        SOURCE,
+        (2, Some(0), "check -> (lake: Writer, alerts: Writer)", &writers),
+        (1, Some(1), "lake: Committer", &[("lake: Committer", MESSAGES)]),
+    ]));
+    assert_eq!(import.cases(), [cases_for("committing sinks"), cases_for("plain sinks")].concat());
+    import.says("The job is not exactly once").says("an equal part of their rows");
+}

@@ -99,6 +99,12 @@ impl Findings<'_> {
                  Each is guessed to have that rate."
             ));
         }
+        if let Some(names) = self.named(|stage| stage.are_writers_mixed) {
+            settings.guess(format!(
+                "Only some of the sinks in {names} have a committer. Each is guessed to get an \
+                 equal part of their rows."
+            ));
+        }
         if self.stages.iter().any(|stage| stage.writes_file_table) {
             settings.guess(
                 "A file table shows its rows at each checkpoint, as with Parquet or compaction. \

@@ -38,6 +38,7 @@ pub fn find(stages: &mut Vec<Stage>, meters: &[Meter]) {
         let place = places[index];
         let is_at_table = place.is_behind_table || writes_table(meter.metrics);
         let sinks = sinks(meter, committers[index], is_at_table);
+        stages[index].are_writers_mixed = plain_share(meter.metrics, committers[index]).is_some();
         let is_last = stages::readers(stages, index).is_empty();
         let leads_to_commit = had_readers[index] || (is_at_table && meter.metrics.has(Role::End));
         for input in &stages[index].inputs {
@@ -107,19 +108,21 @@ fn remove_committer(stages: &mut Vec<Stage>, index: usize, committers: &mut [Com
 
 /// The sinks of a vertex. `is_at_table` says that it has the writer of a table, or is behind one.
 fn sinks(meter: &Meter, committers: Committers, is_at_table: bool) -> Vec<Sink> {
+    let plain = plain_share(meter.metrics, committers);
     let mut kinds = vec![
-        (Role::Writer, kind_of_writers(meter.metrics, committers)),
-        (Role::CommittedWriter, SinkKind::Transactional),
-        (Role::FileTableWriter, SinkKind::Transactional),
-        (Role::LakeTableWriter, SinkKind::Transactional),
-        (Role::OpaqueSink, SinkKind::Unknown),
+        (Role::Writer, kind_of_writers(meter.metrics, committers), 1.0 - plain.unwrap_or(0.0)),
+        (Role::CommittedWriter, SinkKind::Transactional, 1.0),
+        (Role::FileTableWriter, SinkKind::Transactional, 1.0),
+        (Role::LakeTableWriter, SinkKind::Transactional, 1.0),
+        (Role::OpaqueSink, SinkKind::Unknown, 1.0),
     ];
+    kinds.extend(plain.map(|share| (Role::Writer, SinkKind::Plain, share)));
     if !is_at_table {
-        kinds.push((Role::End, SinkKind::Unknown));
+        kinds.push((Role::End, SinkKind::Unknown, 1.0));
     }
     let mut sinks: Vec<Sink> = Vec::new();
-    for (role, kind) in kinds {
-        let Some(rate) = meter.rate_of(role, RECEIVED) else { continue };
+    for (role, kind, share) in kinds {
+        let Some(rate) = meter.rate_of(role, RECEIVED).map(|rate| rate * share) else { continue };
         match sinks.iter_mut().find(|sink| sink.kind == kind) {
             Some(sink) => sink.rate += rate,
             None => sinks.push(Sink { kind, rate }),
@@ -128,13 +131,24 @@ fn sinks(meter: &Meter, committers: Committers, is_at_table: bool) -> Vec<Sink> 
     sinks
 }
 
+/// The share of a vertex's writers that lack a committer, if others have one. The metrics do not show
+/// which writers those are.
+fn plain_share(metrics: &Metrics, committers: Committers) -> Option<f64> {
+    let writers = metrics.count(Role::Writer);
+    (1..writers).contains(&committers.all).then(|| 1.0 - committers.all as f64 / writers as f64)
+}
+
+/// The kind of the writers, without those in the [`plain_share`].
+///
 /// A committer alone proves nothing, because a `KafkaSink` has one under every guarantee. So
 /// writers count as transactional only if each has committed something.
 fn kind_of_writers(metrics: &Metrics, committers: Committers) -> SinkKind {
     let may_commit_globally = committers.has_global && !writes_table(metrics);
     if committers.all == 0 && !may_commit_globally {
         SinkKind::Plain
-    } else if committers.active == metrics.count(Role::Writer) {
+    } else if committers.active == metrics.count(Role::Writer)
+        || (plain_share(metrics, committers).is_some() && committers.active == committers.all)
+    {
         SinkKind::Transactional
     } else {
         SinkKind::Unknown

@@ -26,6 +26,8 @@ pub struct Stage {
     pub writes_file_table: bool,
     /// Whether the rate of one of its sinks is a guess, because another has the same name.
     pub has_namesakes: bool,
+    /// Whether only some of its writers have a committer, so that their rates are a guess.
+    pub are_writers_mixed: bool,
     /// Whether it has no reader and no known sink, so that its input is taken for its output.
     pub is_sink_guessed: bool,
     /// The share of the time in which its busiest instance works, if Flink measures it.
@@ -236,6 +238,7 @@ pub fn merge_two(stages: &mut Vec<Stage>) -> bool {
     first.has_window |= second.has_window;
     first.writes_file_table |= second.writes_file_table;
     first.has_namesakes |= second.has_namesakes;
+    first.are_writers_mixed |= second.are_writers_mixed;
     true
 }
 
