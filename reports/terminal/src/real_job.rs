@@ -10,6 +10,10 @@ use aftermath_record::words::shown_case;
 /// The headline of an imported job that kept its guarantees. Its owner knows those, and the news is
 /// for how long the output stops. `None` for other scenarios, and if a downtime is not known.
 pub(super) fn headline(rows: &[Row]) -> Option<String> {
+    // A comparison of strategies has a headline of its own.
+    if rows.iter().any(|row| row.label() != rows[0].label()) {
+        return None;
+    }
     let mut downtimes = Vec::new();
     for row in rows {
         let downtime = Extent::of(row, Quantity::Stopped)?;

@@ -3,7 +3,7 @@
 
 use super::cluster::Cluster;
 use super::{Import, assert_near, orders};
-use crate::support::{Scratch, aftermath, text_of};
+use crate::support::{Scratch, aftermath, records_in, text_of};
 use serde_json::json;
 
 const GUESS: &str = "The speed of a restore is a guess";
@@ -164,4 +164,22 @@ fn the_page_of_a_real_job_leads_with_its_downtime_and_says_things_once() {
     assert!(page.contains("checkpoint-rollback runs with replacement=3s"));
     let example = page.lines().find(|line| line.contains("the most typical run")).unwrap();
     assert!(!example.contains("replacement"), "{example}");
+}
+
+#[test]
+fn the_copies_of_another_strategy_grow_with_the_input_and_not_with_the_state() {
+    let overhead = |real_job: &str| {
+        let scratch = Scratch::new("real-job-copies");
+        let job = "seeds = '0..1'
+            strategies = ['active-standby']
+            pipeline.name = 'keyed-count'
+            input = { generated = { tuples = 500, keys = 5 }, rate_per_s = 1000 }
+            timing = { heartbeat = '1s', interval = '1s' }";
+        let file = scratch.write("job.toml", format!("{job}\n{real_job}"));
+        aftermath(&["run", &file, "--out", &scratch.at("out")]);
+        records_in(&scratch.at("out")).remove(0).overhead
+    };
+    let real = overhead("real_job = { state_percent = 300, machines = 12 }");
+    assert_near(real.bytes_ppm as f64, overhead("").bytes_ppm as f64);
+    assert_eq!(real.machines, None);
 }

@@ -92,7 +92,7 @@ pub fn record_with(
     measured.conditions.time_error_ppm = time_error_ppm(config, reference, &measured.faults);
     measured.conditions.timeout_in_reach = timeout_in_reach(run, reference, &measured.faults);
     scale_counts(&mut measured, config.scale);
-    real_job::apply(&mut measured, &config.real_job);
+    real_job::apply(&mut measured, &config.real_job, &description.strategy);
     build(description, measured, verdict.findings)
 }
 
