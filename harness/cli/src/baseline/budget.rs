@@ -171,15 +171,28 @@ impl Budget {
 
     /// By how much the runs of a case exceed it, for people; `None` if they keep it.
     pub fn exceeded(&self, name: &CaseName, row: &Row) -> Option<String> {
+        self.exceeded_since(name, row, None)
+    }
+
+    /// The same, where `stored` is the case in the baseline for which the budget was written.
+    pub fn exceeded_since(
+        &self,
+        name: &CaseName,
+        row: &Row,
+        stored: Option<&Row>,
+    ) -> Option<String> {
+        let known_steps = stored.and_then(|stored| row.extends_steps_of(stored));
         let what = match Budget::parse_for(&self.pattern, &self.text, row.has_history()) {
-            Ok(budget) if row.is_application() => budget.for_applications().violation(row)?,
-            Ok(budget) => budget.violation(row)?,
+            Ok(budget) if row.is_application() => {
+                budget.for_applications().violation(row, known_steps)?
+            }
+            Ok(budget) => budget.violation(row, known_steps)?,
             Err(error) => error.reason(),
         };
         Some(format!("{name}: over budget: {what} ({})", self.text))
     }
 
-    fn violation(&self, row: &Row) -> Option<String> {
+    fn violation(&self, row: &Row, known_steps: Option<usize>) -> Option<String> {
         let values = row.values.get(&self.quantity);
         let unmentioned = unmentioned(&self.quantity).number();
         let number = |nth: usize| {
@@ -189,7 +202,7 @@ impl Budget {
         let runs = row.runs().enumerate().filter_map(|(nth, run)| {
             Some(RunValue { run, number: number(nth)?, weight_ppm: row.weight_ppm(nth) })
         });
-        let runs: Vec<RunValue> = runs.collect();
+        let runs: Vec<RunValue> = runs.filter(|value| self.counts(value, known_steps)).collect();
         let quantity = title(&self.quantity);
         let mut of_runs = row.runs().zip(values.into_iter().flatten());
         let unknown = of_runs.find(|(_, value)| **value == Value::Unknown);
@@ -218,6 +231,19 @@ impl Budget {
             format!("{end} of {quantity} is {}{run}", self.shown(number))
         };
         Some(what)
+    }
+
+    /// Whether a run counts. A limit on a sum was chosen for the steps that the baseline has, so a step
+    /// that has been added since counts only if it exceeds that limit by itself.
+    fn counts(&self, value: &RunValue, known_steps: Option<usize>) -> bool {
+        let (_, step) = value.run;
+        let is_added = step.zip(known_steps).is_some_and(|(step, known)| step as usize >= known);
+        match self.limit {
+            Limit::Range(_, Some(max)) if is_added && self.aggregate == Aggregate::Sum => {
+                value.number.exact().is_none_or(|number| number > max)
+            }
+            _ => true,
+        }
     }
 
     /// Why a budget on the recovery time is exceeded, if the job has caught up and only its values
@@ -370,6 +396,17 @@ fn matches(pattern: &str, name: &str) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_step_that_the_baseline_lacks_counts_in_a_sum_only_if_it_exceeds_the_limit() {
+        let counts = |text, nth, lost| {
+            let step =
+                RunValue { run: (0, Some(nth)), number: Number::Exactly(lost), weight_ppm: 0 };
+            Budget::parse("*", text).unwrap().counts(&step, Some(24))
+        };
+        assert!(counts("lost.sum <= 100", 23, 10) && !counts("lost.sum <= 100", 24, 10));
+        assert!(counts("lost.sum = 0", 24, 10) && counts("lost.max <= 100", 24, 10));
+    }
 
     #[test]
     fn a_step_without_a_weight_counts_in_a_sum_but_not_in_a_mean() {

@@ -34,7 +34,7 @@ impl Findings {
             exit: Exit::Held,
         };
         let mut failures = Vec::from_iter(findings.add_broken(outcome));
-        failures.extend(findings.add_budgets(baseline, now));
+        failures.extend(findings.add_budgets(args, baseline, now));
         let mut advice = Vec::new();
         if args.fail_on == FailOn::Budget && !args.bless {
             failures.extend(findings.add_unbudgeted(baseline, now, asked));
@@ -79,13 +79,15 @@ impl Findings {
     }
 
     /// The same for exceeded budgets.
-    fn add_budgets(&mut self, baseline: &Baseline, now: &Rows) -> Option<String> {
+    fn add_budgets(&mut self, args: &CheckArgs, baseline: &Baseline, now: &Rows) -> Option<String> {
         let mut count = 0;
         for (name, row) in now {
             let about = baseline.budgets.iter().filter(|budget| budget.is_about(name));
             let limits_outage = about.clone().filter_map(Budget::quantity).any(is_of_outage);
+            // Blessing makes all steps count from now on.
+            let stored = baseline.rows.get(name).filter(|_| !args.bless);
             let mut exceeded: Vec<_> =
-                about.filter_map(|budget| budget.exceeded(name, row)).collect();
+                about.filter_map(|budget| budget.exceeded_since(name, row, stored)).collect();
             if limits_outage && row.noise.is_cut_short {
                 exceeded.push(format!("{name}: no budget of a time is met: {INPUT_TOO_SHORT}"));
             }
