@@ -9,7 +9,8 @@
 //! 4. The stages of other machines, and of the other checkpoints of the cycle.
 //! 5. Instants and offsets from all over the cycle.
 //!
-//! If the steps do not suffice for the first two, they are partial.
+//! If the steps do not suffice for the first two, they are partial. So they are if a transaction's
+//! timeout is within reach, nothing was lost, and a stage of another machine was left out.
 
 use super::Search;
 use crate::dataflow::stepping::curve::{FOLLOWED, Point};
@@ -55,6 +56,10 @@ impl Search<'_> {
         let ends = further.iter().map(|border| border.before);
         let instants = ends.chain(further.iter().map(|border| border.after));
         self.make_new(instants.map(|at| self.slow_step(at, phase)).collect(), count);
+        if self.may_hide_timeout() {
+            let ends = stages.elsewhere.iter().map(|border| self.slow_step(border.before, phase));
+            are_all_tried &= self.make_new(ends.collect(), count);
+        }
         for nth in 1..=count - self.runs.len() {
             self.make(self.spread_step(nth, phase.is_some()));
         }
@@ -62,6 +67,13 @@ impl Search<'_> {
         for run in &mut self.runs[first..] {
             run.record.step.as_mut().expect("every run is a step").is_partial |= !are_all_tried;
         }
+    }
+
+    /// Whether a fault at another instant might lose a transaction, although none has so far.
+    fn may_hide_timeout(&self) -> bool {
+        let mut records = self.runs.iter().map(|run| &run.record);
+        records.clone().any(|record| record.conditions.timeout_in_reach.is_some())
+            && records.all(|record| record.counts.lost == 0)
     }
 
     /// The worst steps from number `first` on, repeated on the other instances, the busiest first.
