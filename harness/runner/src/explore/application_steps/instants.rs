@@ -40,6 +40,8 @@ pub struct Chosen<'a> {
     pub instants: Vec<Instant<'a>>,
     /// Whether the program has a cycle, and each of its bursts has the instants that it needs.
     pub is_whole: bool,
+    /// Whether the window has only the first checkpoint, with less input before it than later ones have.
+    pub lacks_full_cycle: bool,
 }
 
 /// Seldom calls that come together, by their indices.
@@ -94,7 +96,29 @@ pub fn choose<'a>(
     instants.extend(spread(&window, period_ns, (count - 2 - instants.len()) as u64));
     instants.extend([window.start, window.end].map(|at_ns| Instant::At { at_ns, weight_ppm: 0 }));
     instants.sort_by_key(Instant::at_ns);
-    Chosen { instants, is_whole }
+    Chosen { instants, is_whole, lacks_full_cycle: lacks_full_cycle(&bursts, points) }
+}
+
+/// A program's timer starts before its input does, so its first cycle may replay less than the others.
+fn lacks_full_cycle(bursts: &[Burst], points: &[&Point]) -> bool {
+    let named = Vec::from_iter(bursts.iter().filter(|burst| !burst.is_opaque));
+    let is_short = |index: &usize| {
+        let call = points[*index];
+        let is_alike = |other: &&&Point| other.node == call.node && other.name() == call.name();
+        // Calls of one kind may follow each other within a burst.
+        let is_in_next_burst =
+            |other: &&&Point| other.at_ns - call.at_ns > call.at_ns / BURST_PARTS;
+        let next = points[*index..].iter().filter(is_alike).find(is_in_next_burst);
+        // Beside calls that recur, one that comes only once is no checkpoint.
+        let cycle_end = next.or(points.last().filter(|_| named.len() == 1));
+        !points[..*index].iter().any(|other| is_alike(&other))
+            && cycle_end.is_some_and(|end| !is_about_as_long(call.at_ns, end.at_ns - call.at_ns))
+    };
+    named.iter().any(|burst| burst.calls.iter().all(is_short))
+}
+
+fn is_about_as_long(gap_ns: Nanos, other_ns: Nanos) -> bool {
+    gap_ns >= other_ns / 10 * 9
 }
 
 /// One burst for each kind of seldom call, the most telling first.
@@ -106,7 +130,8 @@ fn bursts(points: &[&Point], window: &Range<Nanos>, least_gap_ns: Nanos) -> Vec<
         let kind = (point.node.as_str(), point.name());
         let gap_ns = point.at_ns - last_ns.insert(kind.clone(), point.at_ns).unwrap_or(0);
         // State grows, so of about equal gaps the last one counts.
-        let is_longest = seldom.get(&kind).is_none_or(|(_, most_ns)| gap_ns >= most_ns / 10 * 9);
+        let is_longest =
+            seldom.get(&kind).is_none_or(|(_, most_ns)| is_about_as_long(gap_ns, *most_ns));
         if window.contains(&point.at_ns) && gap_ns >= least_gap_ns && is_longest {
             seldom.insert(kind, (index, gap_ns));
         }
@@ -228,6 +253,21 @@ mod tests {
     fn a_job_without_a_checkpoint_in_the_window_has_no_cycle() {
         let points = job(9 * SECOND, &[Action::File(FileChange::Sync, "state".into())]);
         assert_eq!(followed(&points), (Vec::new(), false));
+    }
+
+    #[test]
+    fn a_first_checkpoint_that_follows_less_input_than_the_next_is_no_full_cycle() {
+        let lacks = |checkpoints_s: &[u64], window_end_s: u64| {
+            let mut points = job(SECOND, &[Action::File(FileChange::Sync, "state".into())]);
+            points.retain(|point| {
+                matches!(point.action, Action::File(FileChange::Write, _))
+                    || checkpoints_s.contains(&(point.at_ns / SECOND))
+            });
+            let window = SECOND..window_end_s * SECOND;
+            choose(&Vec::from_iter(&points), window, GAP_NS, 16).lacks_full_cycle
+        };
+        assert!(lacks(&[3, 8], 7) && lacks(&[3], 7));
+        assert!(!lacks(&[3, 8], 9) && !lacks(&[4, 8], 7));
     }
 
     #[test]

@@ -98,7 +98,8 @@ impl<'a> SteppedApplication<'a> {
                 steps[stratum] = make(stratum)?;
             }
         }
-        let is_cut_short = self.is_cut_short(&steps) || self.checkpoints_later(&survey);
+        let is_cut_short =
+            chosen.lacks_full_cycle || self.is_cut_short(&steps) || self.checkpoints_later(&survey);
         let is_partial = is_cut_short || !chosen.is_whole || self.case.config.faults.len() > 1;
         for (JudgedRun { record, .. }, instant) in steps.iter_mut().zip(&chosen.instants) {
             let weight_ppm = match instant {
