@@ -94,7 +94,7 @@ mod wide {
     #[ignore = "wide"]
     fn a_pick_is_confirmed_at_the_worst_instant_and_not_beyond_the_input() {
         let cases = "[[case]]\nmatrix = { 'vars.CHECKPOINT' = ['0.5', '2', '30'] }";
-        let project = project("WORK = 'sleep', CHECKPOINT = '1'", "'600ms'", cases);
+        let project = project("WORK = 'sleep', CHECKPOINT = '1', STATE = '5000'", "'600ms'", cases);
         let pick = |limit| {
             let ran =
                 project.aftermath(&["pick", "app.toml", "--least", "storage", "--require", limit]);
@@ -111,13 +111,15 @@ mod wide {
     #[ignore = "wide"]
     fn a_check_passes_an_unchanged_job_and_fails_a_longer_interval() {
         for lines in [CHARGED, ""] {
-            let project = project("WORK = 'compute', CHECKPOINT = '0.5'", LATE, lines);
+            // The job starts 2 s before its input, so at the longer interval it replays all of that.
+            let project = project("WORK = 'compute', CHECKPOINT = '0.8'", "'5.5s'", lines);
+            project.edit("app.toml", "count = 50", "count = 80");
             let check = |flags: &[&str]| {
                 project.aftermath(&[&["check", "app.toml", "--baseline", "b.toml"], flags].concat())
             };
             check(&["--bless"]).exits(0);
             assert_eq!(check(&[]).exits(0).stdout, "");
-            project.edit("app.toml", "'0.5'", "'5'");
+            project.edit("app.toml", "'0.8'", "'8'");
             let ran = check(&["--fail-on", "regression"]).exits(1);
             assert!(ran.stdout.contains("time") && ran.stdout.contains("worse"), "{}", ran.stdout);
         }
