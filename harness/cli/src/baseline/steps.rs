@@ -10,7 +10,7 @@
 
 use super::effect::Effect;
 use super::nature::Nature;
-use super::value::{HASHES, MEAN, Value, WEIGHT};
+use super::value::{HASHES, MEAN, PROBE, Value, WEIGHT};
 use super::{Row, Values};
 use aftermath_record::format::step::WHOLE_WEIGHT;
 use aftermath_record::quantity::{Number, Quantity};
@@ -93,6 +93,10 @@ impl Row {
 
 /// The worst value of a seed's first `known` steps, or that of all if it corrects the worst case.
 fn compared_worst(name: &str, values: &[Value], known: usize) -> Value {
+    // One slow moment must not excuse the times of all steps.
+    if name == PROBE {
+        return median(values);
+    }
     let of_known = worst(name, &values[..known]);
     let of_all = worst(name, values);
     let is_verdict = ["status", "observed"].contains(&name);
@@ -105,6 +109,12 @@ fn compared_worst(name: &str, values: &[Value], known: usize) -> Value {
         _ => false,
     };
     if is_verdict || (is_worst_case && !is_close) { of_all } else { of_known }
+}
+
+fn median(values: &[Value]) -> Value {
+    let mut sorted = values.to_vec();
+    sorted.sort_by_key(Value::number);
+    sorted.get(sorted.len() / 2).cloned().unwrap_or(Value::Nothing)
 }
 
 /// The worst of the values of a seed's steps.
@@ -125,5 +135,16 @@ fn is_worse(name: &str, value: &Value, other: &Value) -> bool {
         // The hash of the last step depends on the results of all others.
         _ if HASHES.contains(&name) => true,
         _ => value != other && Effect::of(name, other, value, &[]) == Effect::Worse,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_speed_of_a_seeds_machine_is_that_of_its_usual_step() {
+        let probe = |ns| Value::Number(Number::Exactly(ns));
+        assert_eq!(compared_worst(PROBE, &[78, 116, 79].map(probe), 3), probe(79));
     }
 }
