@@ -4,6 +4,7 @@ use super::expectation::Expectation;
 use super::latency;
 use aftermath_core::application::Source;
 use aftermath_core::cluster::ClusterSpec;
+use aftermath_core::computing::Sample;
 use aftermath_core::points::{Action, FileChange};
 use aftermath_core::servers::Protocol;
 use aftermath_record::application::Cost;
@@ -28,7 +29,7 @@ pub fn of_inputs(spec: &ClusterSpec, expectation: &Expectation) -> Option<Cost> 
     let own: BTreeSet<String> = own.map(|(node, _)| node).collect();
     let during =
         plain.history[0].invoked_ns..=last_input_ns.max(expectation.last_row_ns()) + TRAILING_NS;
-    let mut cost = Cost { inputs: inputs.count() as u64, ..Cost::default() };
+    let mut cost = Cost { inputs: inputs.clone().count() as u64, ..Cost::default() };
     for point in plain.points.list.iter().filter(|point| during.contains(&point.at_ns)) {
         if matches!(point.action, Action::File(FileChange::Sync, _)) {
             // The disk of a stand-in is aftermath's own.
@@ -45,10 +46,56 @@ pub fn of_inputs(spec: &ClusterSpec, expectation: &Expectation) -> Option<Cost> 
         }
     }
     let samples = plain.usage.during(*during.start()..*during.end());
-    cost.saved_bytes = Some(samples.iter().map(|sample| sample.written_bytes).sum());
+    let mut starts = Vec::from_iter(inputs.map(|input| input.invoked_ns));
+    starts.sort_unstable();
+    let mut written = vec![0; starts.len()];
+    for sample in samples {
+        let begun = starts.partition_point(|start| *start < sample.at_ns + Sample::PERIOD_NS);
+        written[begun.saturating_sub(1)] += sample.written_bytes;
+    }
+    cost.saved_bytes = Some(at_rate_of_whole_cycles(&written));
     if plain.usage.is_charged() {
         cost.cpu_ns = Some(samples.iter().map(|sample| sample.cpu_ns).sum());
     }
     cost.latency_p99_ns = latency::p99_ns(spec.application.as_ref()?, plain);
     Some(cost)
+}
+
+/// The sum of the bytes that were written after each input, at their rate between the first and the last
+/// checkpoint. The plain sum would depend on whether the input ends just before or just after one.
+fn at_rate_of_whole_cycles(written: &[u64]) -> u64 {
+    let mut sorted = written.to_vec();
+    sorted.sort_unstable();
+    let (usual, most) = (sorted[sorted.len() / 2], sorted[sorted.len() - 1]);
+    let is_checkpoint = |bytes: &u64| *bytes > usual.midpoint(most).max(2 * usual);
+    let first = written.iter().position(is_checkpoint).unwrap_or(0);
+    // A checkpoint may go on while further inputs come.
+    let start = first + written[first..].iter().take_while(|bytes| is_checkpoint(bytes)).count();
+    let end = written.iter().rposition(is_checkpoint).map_or(0, |last| last + 1);
+    // Whole cycles fill at least a third of any input that has two checkpoints.
+    match written.get(start..end).filter(|cycles| 3 * cycles.len() >= written.len()) {
+        Some(cycles) => cycles.iter().sum::<u64>() * written.len() as u64 / cycles.len() as u64,
+        None => written.iter().sum(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// The bytes per input of a job that writes 64 for each, and 4,080 more for every 30th.
+    fn per_input(inputs: u64) -> u64 {
+        let written = (1..=inputs).map(|input| if input.is_multiple_of(30) { 4_144 } else { 64 });
+        at_rate_of_whole_cycles(&Vec::from_iter(written)) / inputs
+    }
+
+    #[test]
+    fn the_bytes_per_input_do_not_depend_on_where_the_input_ends() {
+        assert_eq!([60, 70, 89, 90, 119].map(per_input), [200; 5]);
+    }
+
+    #[test]
+    fn without_two_checkpoints_all_bytes_count() {
+        assert_eq!([1, 29, 40].map(per_input), [64, 64, 166]);
+    }
 }
