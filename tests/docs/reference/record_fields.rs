@@ -10,7 +10,7 @@ use std::collections::BTreeMap;
 const FOLDER: &str = "reports/record/src/format";
 
 /// The modules that define the parts of a record.
-const MODULES: [&str; 14] = [
+const MODULES: [&str; 16] = [
     "application",
     "checker",
     "conditions",
@@ -19,8 +19,10 @@ const MODULES: [&str; 14] = [
     "evidence",
     "grounds",
     "history",
+    "overhead",
     "program_steps",
     "record",
+    "recovery",
     "source_lag",
     "step",
     "system",

@@ -11,6 +11,8 @@ use crate::format::coverage::RunCoverage;
 use crate::format::evidence::Unproven;
 use crate::format::grounds::Grounds;
 use crate::format::history::History;
+pub use crate::format::overhead::{BackPressure, Overhead, Traffic};
+pub use crate::format::recovery::{Disruption, PlannedStop, Recovery, Rescaling};
 pub use crate::format::source_lag::SourceLag;
 use crate::format::step::{Step, WHOLE_WEIGHT};
 use crate::format::system::System;
@@ -85,98 +87,6 @@ pub enum Status {
     Broken,
 }
 
-/// The recovery from one fault, measured at the sink from the start of the fault.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub struct Recovery {
-    /// R1, the time to the first output that descends from a failover or restart after the fault.
-    pub r1: Time,
-    /// R2, the time to the first new output that descends from that failover or restart.
-    pub r2: Time,
-    /// R3, the time to the first new output from which on no lag exceeds the worst lag of the
-    /// reference run by more than 50 us.
-    pub r3: Time,
-    /// The longest gap between new outputs that overlaps the time from the fault to R3.
-    pub silence_ns: u64,
-    /// The largest lag of a new output.
-    pub peak_lag_ns: u64,
-    /// Whether a new output was late, for input that is replayed at its own timestamps. `None` if
-    /// inputs come at an even rate, where the peak lag decides.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub late: Option<bool>,
-    /// The phase from the fault until the machine is back, if no spare replaced it.
-    pub down: Time,
-    /// The phase from the fault until the machine is suspected. It does not apply if the machine
-    /// was back first.
-    pub detect: Time,
-    /// The phase in which the streams are redirected to the new leader.
-    pub redirect: Time,
-    /// The rest of the failover or restart: requesting state, reading and loading it, and waiting
-    /// for the other tasks of a region. It does not apply if there is nothing to restore.
-    pub restore: Time,
-    /// The phase from the restore to the first new output.
-    pub replay: Time,
-    /// The phase from the first new output to R3.
-    pub catch_up: Time,
-    /// Downtime and recovery time. `None` if the reference run has no outputs to compare with, and
-    /// in old records, for which reports use `silence_ns` and `r3` instead.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub disruption: Option<Disruption>,
-    /// Time until the job processed input again, whether or not an output showed it; 0 if the job
-    /// never stopped. `None` for services, and in records of earlier releases.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub running_again: Option<Time>,
-}
-
-impl Recovery {
-    /// The downtime. That of an old record is the silence, capped at R3, and a lower bound if no
-    /// output ended it.
-    pub fn downtime(&self) -> Time {
-        match (self.disruption, self.r3) {
-            (Some(disruption), _) => disruption.downtime,
-            (None, Time::Ns(r3)) => Time::Ns(self.silence_ns.min(r3)),
-            (None, Time::MoreThanNs(_)) => Time::Ns(self.silence_ns),
-            (None, Time::None) => Time::MoreThanNs(self.silence_ns),
-        }
-    }
-
-    /// The recovery time. That of an old record is R3.
-    pub fn recovery_time(&self) -> Time {
-        self.disruption.map_or(self.r3, |disruption| disruption.recovery_time)
-    }
-}
-
-/// What a fault did to the outputs, each compared with itself in the reference run.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub struct Disruption {
-    /// How long output stopped: the longest period in which results should have arrived from an
-    /// instance, or for a key of a service, and none did.
-    pub downtime: Time,
-    /// Time from the start of the fault to the last late output; a lower bound if the stream ended
-    /// or the next fault began first.
-    pub recovery_time: Time,
-    /// Outputs that were late or are missing.
-    pub affected: u64,
-    /// Outputs that were due from the first late or missing one until the end of the recovery.
-    pub due: u64,
-}
-
-impl Disruption {
-    /// No output was late or is missing.
-    pub const NONE: Disruption =
-        Disruption { downtime: Time::None, recovery_time: Time::None, affected: 0, due: 0 };
-
-    /// The same, with times that the true ones exceed.
-    #[must_use]
-    pub fn as_lower_bound(self) -> Disruption {
-        let bound = |time: Time| Time::MoreThanNs(time.at_least_ns().unwrap_or(0));
-        Disruption {
-            downtime: bound(self.downtime),
-            recovery_time: bound(self.recovery_time),
-            ..self
-        }
-    }
-}
-
 /// How often a probabilistic fault took effect.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Rate {
@@ -226,74 +136,6 @@ pub struct Unreached {
     pub node: String,
     /// The trigger point, as text.
     pub point: String,
-}
-
-/// Network traffic of one cause.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
-pub struct Traffic {
-    /// The number of messages.
-    pub messages: u64,
-    /// The total modelled size of the messages.
-    pub bytes: u64,
-}
-
-/// The cost of fault tolerance, measured in the reference run.
-#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
-pub struct Overhead {
-    /// Traffic by cause (`tuple`, `copy`, `state`, `log`, `ack`, `trim`, `heartbeat`, …) of the
-    /// whole pipeline. `tuple` is the dataflow itself, everything else is overhead.
-    pub traffic: BTreeMap<String, Traffic>,
-    /// The network overhead: extra bytes other than heartbeats, as a share of the tuple bytes of
-    /// one hop.
-    pub bytes_per_hop_ppm: u64,
-    /// All extra bytes, as a share of all tuple bytes.
-    pub bytes_ppm: u64,
-    /// Saves to storage.
-    pub saves: u64,
-    /// Modelled bytes of the saves to storage. `None` for services, and in records of earlier
-    /// releases.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub saved_bytes: Option<u64>,
-    /// Parts of checkpoints, one for each task that took one.
-    ///
-    /// It counts how often `checkpoint-cut` was marked.
-    #[serde(default)]
-    pub checkpoints: u64,
-    /// The CPU time of all nodes.
-    pub cpu_ns: u64,
-    /// The mean lag of outputs.
-    pub lag_mean_ns: u64,
-    /// The 99th percentile of the lag of outputs, by nearest rank. `None` without outputs, and in
-    /// records of earlier releases.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub lag_p99_ns: Option<u64>,
-    /// The largest lag of an output.
-    pub lag_max_ns: u64,
-    /// Largest number of retained tuples, all nodes together.
-    pub retained_max: u64,
-    /// The machines of operators, standbys, spares and coordinators. `None` for services, and in
-    /// records of earlier releases.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub machines: Option<u64>,
-    /// The steady rate of all traffic but tuples, in modelled bytes. `None` for services, in
-    /// records of earlier releases, and if the stream ends before the first checkpoint.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub bytes_per_s: Option<u64>,
-    /// The steady rate of saves to storage, in modelled bytes. `None` in the same runs as
-    /// `bytes_per_s`.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub saved_bytes_per_s: Option<u64>,
-}
-
-impl Overhead {
-    /// Messages that carry, confirm or co-ordinate checkpoints (`state`, `log`, `ack`, `trim`,
-    /// `marker`, `control`) for each checkpoint cut, in thousandths; `None`: none was cut.
-    pub fn messages_per_checkpoint_milli(&self) -> Option<u64> {
-        let causes = ["state", "log", "ack", "trim", "marker", "control"];
-        let messages = causes.iter().filter_map(|cause| self.traffic.get(*cause));
-        let messages: u64 = messages.map(|traffic| traffic.messages).sum();
-        (messages * 1000).checked_div(self.checkpoints)
-    }
 }
 
 /// Evidence for one violation.
@@ -508,51 +350,6 @@ pub struct Record {
     /// same run.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub schedule: Option<String>,
-}
-
-/// The cost of rescaling: an operator stopped with a savepoint, and resumed with a different number
-/// of instances.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub struct Rescaling {
-    /// The downtime.
-    pub stopped: Time,
-    /// Time from the end of the downtime until lag was back to normal.
-    pub catch_up: Time,
-    /// Modelled bytes of state that the new instances read.
-    pub moved_bytes: u64,
-}
-
-/// The stop of a job for a rescaling. The reference run stops too, so outputs are compared with the
-/// lag that they had before.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub struct PlannedStop {
-    /// When the savepoint was triggered. The times of the stop count from then.
-    pub at_ns: u64,
-    /// Time until the job processed input again.
-    pub running_again: Time,
-    /// Downtime and recovery time.
-    pub disruption: Disruption,
-}
-
-/// The effects of bounded buffers, measured in the run with its faults.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub struct BackPressure {
-    /// The longest time by which a source emitted an input late.
-    pub source_lag_ns: u64,
-    /// The total time that inputs waited for credits, at the machine where it is longest.
-    pub blocked_ns: u64,
-    /// The most items in the input queue of one machine.
-    pub queue: u64,
-    /// The mean time from the trigger of a checkpoint until it is complete, or without triggers the
-    /// mean time of a save. `None` if there was no checkpoint.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub checkpoint_ns: Option<u64>,
-    /// The mean time from the trigger of a checkpoint until the last task has all its barriers.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub barrier_delay_ns: Option<u64>,
-    /// The modelled size of a checkpoint: the mean size of a task's save, summed over tasks.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub checkpoint_bytes: Option<u64>,
 }
 
 /// The test environment of a run of real processes, and the resources that the run used.
