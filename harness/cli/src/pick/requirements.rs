@@ -182,7 +182,8 @@ impl Requirements {
                     let is_open =
                         row.stepping.is_some() && budget.excess(&at_least(&numbers)).is_none();
                     if row.is_charged && quantity.is_time() && is_within_noise(budget, &numbers) {
-                        undecided = Some(format!(
+                        // An earlier reason says more, since the number itself is then in doubt.
+                        undecided.get_or_insert(format!(
                             "too close to {} to tell, because measured CPU time varies",
                             budget.text
                         ));
