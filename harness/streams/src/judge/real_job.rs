@@ -21,7 +21,7 @@ pub(super) fn apply(measured: &mut Measurements, real: &RealJob, strategy: &str)
     let input = real.input_percent.unwrap_or(WHOLE);
     let overhead = &mut measured.overhead;
     if real.machines.is_some() {
-        overhead.machines = real.machines.filter(|_| strategy == REAL_STRATEGY);
+        overhead.machines = if strategy == REAL_STRATEGY { real.machines } else { None };
     }
 
     let mut of_state = vec![&mut overhead.saved_bytes, &mut overhead.saved_bytes_per_s];

@@ -85,7 +85,7 @@ impl Findings {
             let about = baseline.budgets.iter().filter(|budget| budget.is_about(name));
             let limits_outage = about.clone().filter_map(Budget::quantity).any(is_of_outage);
             // Blessing makes all steps count from now on.
-            let stored = baseline.rows.get(name).filter(|_| !args.bless);
+            let stored = if args.bless { None } else { baseline.rows.get(name) };
             let mut exceeded: Vec<_> =
                 about.filter_map(|budget| budget.exceeded_since(name, row, stored)).collect();
             if limits_outage && row.noise.is_cut_short {

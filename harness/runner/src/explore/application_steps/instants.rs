@@ -110,7 +110,7 @@ fn lacks_full_cycle(bursts: &[Burst], points: &[&Point]) -> bool {
             |other: &&&Point| other.at_ns - call.at_ns > call.at_ns / BURST_PARTS;
         let next = points[*index..].iter().filter(is_alike).find(is_in_next_burst);
         // Beside calls that recur, one that comes only once is no checkpoint.
-        let cycle_end = next.or(points.last().filter(|_| named.len() == 1));
+        let cycle_end = if named.len() == 1 { next.or(points.last()) } else { next };
         !points[..*index].iter().any(|other| is_alike(&other))
             && cycle_end.is_some_and(|end| !is_about_as_long(call.at_ns, end.at_ns - call.at_ns))
     };

@@ -32,7 +32,10 @@ impl Search<'_> {
         let mut run = self.protocol_points(None);
         let close = Close::first(self.config, &run, targets[0], &self.cycle);
         let is_phase_fixed = self.config.cluster.timing.phases.checkpoint.is_some();
-        let phase = close.filter(|_| !is_phase_fixed).map(|it| it.early_phase(&run, &self.cycle));
+        let phase = match close {
+            Some(close) if !is_phase_fixed => Some(close.early_phase(&run, &self.cycle)),
+            _ => None,
+        };
         if phase.is_some() {
             run = self.protocol_points(phase);
         }
