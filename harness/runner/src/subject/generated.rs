@@ -30,6 +30,7 @@ pub fn of_seed<'a>(
         None => (case.config.clone(), String::new()),
     };
     let swarm = config.swarm.take();
+    let has_drawn_faults = swarm.is_some();
     let mut own = ServiceCase { config, draws: None, ..case.clone() };
     let mut schedule = settings;
     let mut no_faults = None;
@@ -52,7 +53,8 @@ pub fn of_seed<'a>(
         schedule = format!("{schedule}{gap}{}", write_faults(&own.config.faults));
     }
     let setting = service_setting(case, scenario.folder());
-    own.generated = Some(Generated { setting, schedule: Some(schedule), no_faults });
+    own.generated =
+        Some(Generated { setting, schedule: Some(schedule), no_faults, has_drawn_faults });
     Cow::Owned(own)
 }
 
@@ -66,7 +68,12 @@ pub fn with_faults(
     ServiceCase {
         config: ServiceConfig { faults, swarm: None, ..case.config.clone() },
         draws: None,
-        generated: Some(Generated { setting, schedule: None, no_faults: None }),
+        generated: Some(Generated {
+            setting,
+            schedule: None,
+            no_faults: None,
+            has_drawn_faults: false,
+        }),
         ..case.clone()
     }
 }

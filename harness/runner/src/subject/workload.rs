@@ -12,7 +12,7 @@ use crate::judge::record::RunId;
 use crate::plan::{WHOLE, workload_run};
 use aftermath_core::check::Operation;
 use aftermath_core::computing::Charging;
-use aftermath_core::hosts::{Capabilities, Request, RunError};
+use aftermath_core::hosts::{Capabilities, LeftOut, Request, RunError};
 use aftermath_core::seed::Seed;
 use aftermath_core::sorting::sort_by_key;
 use aftermath_core::stopped::StopOutcome;
@@ -136,6 +136,7 @@ impl<'a> WorkloadSubject<'a> {
                     recorded.doubts.extend(outliving);
                     recorded.add_charges_file(&[]);
                 }
+                let plan = &self.as_judged(plan, &result);
                 (record(&HistoryRun { scenario, case, plan, result: &result, folder }, id), result)
             }
         };
@@ -143,6 +144,19 @@ impl<'a> WorkloadSubject<'a> {
             mask_record(&secrets, &mut record);
         }
         WorkloadRun { record, result }
+    }
+
+    /// A swarm may aim at the leader while its other faults leave none. Nobody has asked for such a
+    /// fault, so it counts as optional.
+    fn as_judged(&self, plan: &WorkloadPlan, result: &Result<Recorded, RunError>) -> WorkloadPlan {
+        let mut plan = plan.clone();
+        let is_drawn = self.case.generated.as_ref().is_some_and(|case| case.has_drawn_faults);
+        if let (true, Ok(run)) = (is_drawn, result) {
+            for (fault, injected) in plan.faults.iter_mut().zip(&run.faults) {
+                fault.is_optional |= injected.left_out == Some(LeftOut::NoTarget);
+            }
+        }
+        plan
     }
 
     /// The same, but a broken run of a deterministic cluster is made again, to record whether it

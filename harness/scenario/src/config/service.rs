@@ -43,6 +43,8 @@ pub struct Generated {
     pub schedule: Option<String>,
     /// Why a swarm generated no fault. The run then tests nothing.
     pub no_faults: Option<String>,
+    /// Whether a swarm has drawn its faults at random.
+    pub has_drawn_faults: bool,
 }
 
 /// The parts of a cluster's scenario that its [`ClusterSpec`] no longer shows, because recipes have

@@ -87,6 +87,7 @@ pub fn tests() -> Vec<Test> {
         slow(triggers::a_crash_of_one_millisecond_at_a_log_line_hits_a_compaction),
         slow(triggers::a_reply_that_a_client_has_lost_excuses_no_exit_of_the_server),
         slow(triggers::a_window_counts_the_steps_of_each_node_and_prolongs_the_load),
+        slow(triggers::a_drawn_fault_that_finds_no_leader_is_left_out_unless_none_starts),
         slow(triggers::optional_faults_are_left_out_unless_none_starts),
         slow(triggers::wide::twenty_overlapping_faults_hold_and_repeat),
         slow(triggers::wide::observing_the_points_changes_nothing_in_a_run),

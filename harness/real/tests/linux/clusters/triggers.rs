@@ -64,6 +64,14 @@ pub fn a_window_counts_the_steps_of_each_node_and_prolongs_the_load() {
     assert_eq!(ns(&record["history"]["load_end_ns"]) / MS, 2_000);
 }
 
+pub fn a_drawn_fault_that_finds_no_leader_is_left_out_unless_none_starts() {
+    let project = Project::new("leaderless", "leaderless.toml");
+    let with_others = project.record("replay leaderless.toml --seed 1", 0);
+    assert_eq!(with_others["history"]["left_out"][0]["node"], "leader");
+    let alone = project.record("replay leaderless.toml --seed 3", 3);
+    assert!(alone["reasons"].to_string().contains("never injected"), "{alone}");
+}
+
 pub fn optional_faults_are_left_out_unless_none_starts() {
     let record = replay("optional", 0);
     assert_eq!(each(&record["faults"], "kind"), json!(["process-crash", "pause"]));
