@@ -46,6 +46,12 @@ def records(out, *arguments, **options):
     return runs
 
 
+def repeatable(record):
+    """A record without the CPU time that its recovery took, which is measured and so varies."""
+    history = {key: value for key, value in record["history"].items() if key != "untimed_work_ns"}
+    return {**record, "history": history}
+
+
 def variant(recipe, name, tables):
     """Writes a recipe with these tables in place of its faults and cases."""
     text = re.split(r"(?m)^\[\[(fault|case)]]", (RECIPES / f"{recipe}.toml").read_text())[0]

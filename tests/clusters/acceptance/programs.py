@@ -2,7 +2,7 @@
 
 import subprocess
 
-from common import OUT, RECIPES, chosen, records
+from common import OUT, RECIPES, chosen, records, repeatable
 
 CASES = {
     "consul": "consistent reads",
@@ -18,7 +18,7 @@ for name, case in chosen(CASES):
     sides = [OUT / f"{name}-first", OUT / f"{name}-second"]
     first, second = (records(side, *run)[case, 0] for side in sides)
     assert first["status"] == "held", f"{name}: {first['reasons']}"
-    assert first == second, f"the records of {name} differ"
+    assert repeatable(first) == repeatable(second), f"the records of {name} differ"
     histories = [side / first["history"]["folder"] / "history.jsonl" for side in sides]
     assert histories[0].read_bytes() == histories[1].read_bytes(), histories
     print(f"{name}: held, and repeats with the hash {first['trace_hash']}", flush=True)

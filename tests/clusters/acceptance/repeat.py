@@ -6,7 +6,7 @@ import shutil
 import tempfile
 from pathlib import Path
 
-from common import AFTERMATH, OUT, chosen, records, seeds, seeds_option, systems
+from common import AFTERMATH, OUT, chosen, records, repeatable, seeds, seeds_option, systems
 
 CASES = {
     "template": "fenced",
@@ -36,7 +36,8 @@ with tempfile.TemporaryDirectory() as temporary:
             first = records(sides[0], *run, program=program)
             second = records(sides[1], *run, f"--jobs={3 * os.cpu_count()}", program=other)
             for key, record in first.items():
-                assert record == second[key], f"the records of {name} {key} differ"
+                is_same = repeatable(record) == repeatable(second[key])
+                assert is_same, f"the records of {name} {key} differ"
                 histories = [side / record["history"]["folder"] / "history.jsonl" for side in sides]
                 assert histories[0].read_bytes() == histories[1].read_bytes(), histories
             assert len({record["trace_hash"] for record in first.values()}) == len(SEEDS)
