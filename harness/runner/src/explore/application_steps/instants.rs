@@ -12,7 +12,7 @@
 //! Further instants are spread evenly over whole cycles, and give the mean. Two more lie at the ends of
 //! the window, and show whether recovery gets slower with uptime.
 
-use aftermath_core::points::{Action, Message, Point};
+use aftermath_core::points::{Action, FileChange, Message, Point};
 use aftermath_record::format::step::WHOLE_WEIGHT;
 use aftermath_systems::protocol::Nanos;
 use std::cmp::Reverse;
@@ -40,7 +40,7 @@ pub struct Chosen<'a> {
     pub instants: Vec<Instant<'a>>,
     /// Whether the program has a cycle, and each of its bursts has the instants that it needs.
     pub is_whole: bool,
-    /// Whether the window has only the first checkpoint, with less input before it than later ones have.
+    /// Whether the window has only the first checkpoint, with less input before it than later ones may have.
     pub lacks_full_cycle: bool,
 }
 
@@ -102,19 +102,43 @@ pub fn choose<'a>(
 /// A program's timer starts before its input does, so its first cycle may replay less than the others.
 fn lacks_full_cycle(bursts: &[Burst], points: &[&Point]) -> bool {
     let named = Vec::from_iter(bursts.iter().filter(|burst| !burst.is_opaque));
-    let is_short = |index: &usize| {
-        let call = points[*index];
-        let is_alike = |other: &&&Point| other.node == call.node && other.name() == call.name();
-        // Calls of one kind may follow each other within a burst.
-        let is_in_next_burst =
-            |other: &&&Point| other.at_ns - call.at_ns > call.at_ns / BURST_PARTS;
-        let next = points[*index..].iter().filter(is_alike).find(is_in_next_burst);
-        // Beside calls that recur, one that comes only once is no checkpoint.
-        let cycle_end = if named.len() == 1 { next.or(points.last()) } else { next };
-        !points[..*index].iter().any(|other| is_alike(&other))
-            && cycle_end.is_some_and(|end| !is_about_as_long(call.at_ns, end.at_ns - call.at_ns))
-    };
-    named.iter().any(|burst| burst.calls.iter().all(is_short))
+    let is_full = |index: &usize| is_full_cycle(points, *index);
+    let saves = |index: &usize| is_save(&points[*index].action);
+    let mut calls = named.iter().flat_map(|burst| &burst.calls);
+    let saves_regularly = calls.any(|index| saves(index) && is_full(index).is_some());
+    named.iter().any(|burst| {
+        let recurring = Vec::from_iter(burst.calls.iter().filter_map(is_full));
+        if !recurring.is_empty() {
+            return !recurring.contains(&true);
+        }
+        // The burst comes only once. If it is a checkpoint, the next one may be any time away.
+        let at_ns = points[burst.calls[0]].at_ns;
+        let rest_ns = points[points.len() - 1].at_ns - at_ns;
+        let is_early_and_alone = named.len() == 1 && !is_about_as_long(at_ns, rest_ns);
+        is_early_and_alone || burst.calls.iter().any(saves) && !saves_regularly
+    })
+}
+
+/// Whether as much input came before a call as between two of its kind; `None` if it does not recur.
+fn is_full_cycle(points: &[&Point], index: usize) -> Option<bool> {
+    let call = points[index];
+    let is_alike = |other: &&&Point| other.node == call.node && other.name() == call.name();
+    if points[..index].iter().any(|other| is_alike(&other)) {
+        return Some(true);
+    }
+    // Calls of one kind may follow each other within a burst.
+    let is_in_next_burst = |other: &&&Point| other.at_ns - call.at_ns > call.at_ns / BURST_PARTS;
+    let next = points[index..].iter().filter(is_alike).find(is_in_next_burst)?;
+    Some(is_about_as_long(call.at_ns, next.at_ns - call.at_ns))
+}
+
+/// Whether a call makes state durable, as far as its name tells.
+fn is_save(action: &Action) -> bool {
+    match action {
+        Action::File(change, _) => matches!(change, FileChange::Sync | FileChange::Rename),
+        Action::Send(Message::Named(name)) => name.to_lowercase().contains("commit"),
+        _ => false,
+    }
 }
 
 fn is_about_as_long(gap_ns: Nanos, other_ns: Nanos) -> bool {
@@ -200,7 +224,6 @@ fn spread(window: &Range<Nanos>, period_ns: Option<Nanos>, count: u64) -> Vec<In
 #[cfg(test)]
 mod tests {
     use super::*;
-    use aftermath_core::points::FileChange;
     use aftermath_systems::protocol::{MILLISECOND, SECOND};
 
     const GAP_NS: Nanos = 100 * MILLISECOND;
@@ -268,6 +291,29 @@ mod tests {
         };
         assert!(lacks(&[3, 8], 7) && lacks(&[3], 7));
         assert!(!lacks(&[3, 8], 9) && !lacks(&[4, 8], 7));
+        assert!(lacks(&[7], 8), "nothing shows when the second checkpoint would come");
+    }
+
+    #[test]
+    fn other_seldom_calls_do_not_hide_a_short_first_cycle() {
+        let heartbeat = Action::Send(Message::Named("Heartbeat".into()));
+        let sync = Action::File(FileChange::Sync, "state".into());
+        let folder = Action::File(FileChange::Create, "checkpoints".into());
+        let lacks = |calls: &[(Nanos, &Action)]| {
+            let mut points = job(2 * SECOND, std::slice::from_ref(&heartbeat));
+            for (at_ns, action) in calls {
+                points.push(Point {
+                    at_ns: *at_ns,
+                    action: (*action).clone(),
+                    ..points[0].clone()
+                });
+            }
+            points.sort_by_key(|point| point.at_ns);
+            choose(&Vec::from_iter(&points), SECOND..7 * SECOND, GAP_NS, 16).lacks_full_cycle
+        };
+        assert!(lacks(&[(3 * SECOND, &sync)]));
+        assert!(lacks(&[(3 * SECOND - 1, &folder), (3 * SECOND, &sync), (9 * SECOND, &sync)]));
+        assert!(!lacks(&[(3 * SECOND, &folder)]));
     }
 
     #[test]

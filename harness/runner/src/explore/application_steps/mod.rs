@@ -99,7 +99,7 @@ impl<'a> SteppedApplication<'a> {
             }
         }
         let is_cut_short =
-            chosen.lacks_full_cycle || self.is_cut_short(&steps) || self.checkpoints_later(&survey);
+            self.is_cut_short(&steps, chosen.lacks_full_cycle) || self.checkpoints_later(&survey);
         let is_partial = is_cut_short || !chosen.is_whole || self.case.config.faults.len() > 1;
         for (JudgedRun { record, .. }, instant) in steps.iter_mut().zip(&chosen.instants) {
             let weight_ppm = match instant {
@@ -148,8 +148,9 @@ impl<'a> SteppedApplication<'a> {
         with_faults(self.scenario, self.case, faults)
     }
 
-    /// Whether a longer input could show a longer recovery: one has outlasted this input, or they grow.
-    fn is_cut_short(&self, steps: &[JudgedRun]) -> bool {
+    /// Whether a longer input could show a longer recovery: one has outlasted this input, they grow,
+    /// or they depend on the instant and the steps have met no full cycle.
+    fn is_cut_short(&self, steps: &[JudgedRun], lacks_full_cycle: bool) -> bool {
         let mut times = Vec::new();
         let down_ns = self.case.config.faults[self.fault].for_ns.unwrap_or(0);
         for JudgedRun { record, .. } in steps {
@@ -159,7 +160,10 @@ impl<'a> SteppedApplication<'a> {
             }
             times.push(time.at_least().saturating_sub(down_ns));
         }
-        growth::may_grow(&times, self.resolution_ns, self.spec.computing.is_some())
+        let least_ns = times.iter().min().copied().unwrap_or(0);
+        let is_flat = times.iter().all(|ns| *ns <= least_ns + self.resolution_ns);
+        lacks_full_cycle && !is_flat
+            || growth::may_grow(&times, self.resolution_ns, self.spec.computing.is_some())
     }
 
     /// Whether a program makes a file durable for the first time only after the inputs.
