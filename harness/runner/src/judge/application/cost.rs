@@ -67,7 +67,12 @@ fn at_rate_of_whole_cycles(written: &[u64]) -> u64 {
     let mut sorted = written.to_vec();
     sorted.sort_unstable();
     let (usual, most) = (sorted[sorted.len() / 2], sorted[sorted.len() - 1]);
-    let is_checkpoint = |bytes: &u64| *bytes > usual.midpoint(most).max(2 * usual);
+    let large = usual.midpoint(most).max(2 * usual);
+    // Of a state that grows, only the last checkpoints are large, and they alone would give too much.
+    let largest = Vec::from_iter(written.iter().filter(|bytes| **bytes > large));
+    let is_steady = largest.len() > 1 && 4 * largest[0] >= 3 * most;
+    let least = if is_steady { large } else { (most / 16).max(2 * usual) };
+    let is_checkpoint = |bytes: &u64| *bytes > least;
     let first = written.iter().position(is_checkpoint).unwrap_or(0);
     // A checkpoint may go on while further inputs come.
     let start = first + written[first..].iter().take_while(|bytes| is_checkpoint(bytes)).count();
@@ -92,6 +97,17 @@ mod tests {
     #[test]
     fn the_bytes_per_input_do_not_depend_on_where_the_input_ends() {
         assert_eq!([60, 70, 89, 90, 119].map(per_input), [200; 5]);
+    }
+
+    #[test]
+    fn the_early_checkpoints_of_a_growing_state_count_too() {
+        let per_input = |inputs: u64, every: u64| {
+            let size =
+                |input: u64| if input.is_multiple_of(every) { input / every * 1_000 } else { 0 };
+            at_rate_of_whole_cycles(&Vec::from_iter((1..=inputs).map(size))) / inputs
+        };
+        assert_eq!(per_input(200, 20), 300);
+        assert_eq!(per_input(90, 30), per_input(91, 30));
     }
 
     #[test]
