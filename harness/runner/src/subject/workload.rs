@@ -11,8 +11,9 @@ use crate::judge::history::{HistoryRun, record};
 use crate::judge::record::RunId;
 use crate::plan::{WHOLE, workload_run};
 use aftermath_core::check::Operation;
+use aftermath_core::cluster::TARGET_WAIT_NS;
 use aftermath_core::computing::Charging;
-use aftermath_core::hosts::{Capabilities, LeftOut, Request, RunError};
+use aftermath_core::hosts::{Capabilities, HostAt, InjectedFault, LeftOut, Request, RunError};
 use aftermath_core::seed::Seed;
 use aftermath_core::sorting::sort_by_key;
 use aftermath_core::stopped::StopOutcome;
@@ -153,7 +154,9 @@ impl<'a> WorkloadSubject<'a> {
         let is_drawn = self.case.generated.as_ref().is_some_and(|case| case.has_drawn_faults);
         if let (true, Ok(run)) = (is_drawn, result) {
             for (fault, injected) in plan.faults.iter_mut().zip(&run.faults) {
-                fault.is_optional |= injected.left_out == Some(LeftOut::NoTarget);
+                let HostAt::Instant(due_ns) = fault.at else { continue };
+                let has_no_target = injected.left_out == Some(LeftOut::NoTarget);
+                fault.is_optional |= has_no_target && is_disturbed(&run.faults, due_ns);
             }
         }
         plan
@@ -254,6 +257,12 @@ impl WorkloadRun {
     }
 }
 
+/// Whether one of these faults is on at a time, or has healed too recently for an election.
+fn is_disturbed(faults: &[InjectedFault], at_ns: Nanos) -> bool {
+    let is_recent = |fault: &InjectedFault| at_ns <= fault.until + TARGET_WAIT_NS;
+    faults.iter().any(|fault| fault.at.is_some_and(|start| start <= at_ns) && is_recent(fault))
+}
+
 fn operation(run: &Recorded, operation: &Operation) -> String {
     let client = run.clients.get(operation.client as usize).map_or("?", |client| &client.name);
     format!("{client}  {operation}")
@@ -266,4 +275,20 @@ fn difference(first: &Recorded, second: &Recorded) -> String {
         "two runs of one seed differ{detail}; the usual causes are threads, the system's clock or \
          randomness, and state that outlives a run"
     )
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use aftermath_systems::protocol::SECOND;
+
+    #[test]
+    fn only_a_recent_fault_explains_a_missing_leader() {
+        let faults =
+            [InjectedFault { at: Some(2 * SECOND), until: 3 * SECOND, ..InjectedFault::default() }];
+        assert_eq!(
+            [1, 2, 7, 9].map(|at_s| is_disturbed(&faults, at_s * SECOND)),
+            [false, true, true, false]
+        );
+    }
 }
