@@ -316,24 +316,11 @@ fn total(widths: &[usize]) -> usize {
 }
 
 fn wrap_stack(stack: &[Cell], width: usize) -> Stack {
-    let mut wrapped = Stack::new();
-    for cell in stack {
-        let (margin, text) = cell.text.split_at(margin_length(&cell.text));
-        let indent = margin.width();
-        for (nth, line) in wrap(text, width.saturating_sub(indent)).into_iter().enumerate() {
-            let text =
-                if nth == 0 { format!("{margin}{line}") } else { " ".repeat(indent) + &line };
-            wrapped.push(Cell { text, style: cell.style });
-        }
-    }
-    wrapped
-}
-
-/// The bytes of the no-break spaces that indent a text, with the sign that may stand before them.
-fn margin_length(text: &str) -> usize {
-    let after_sign = text.strip_prefix(|c: char| !c.is_alphanumeric()).unwrap_or(text);
-    let rest = after_sign.trim_start_matches('\u{a0}');
-    if rest.len() < after_sign.len() { text.len() - rest.len() } else { 0 }
+    let lines = |cell: &Cell| {
+        let style = cell.style;
+        wrap(&cell.text, width).into_iter().map(move |text| Cell { text, style })
+    };
+    stack.iter().flat_map(lines).collect()
 }
 
 /// The pieces between which a text may be broken: after spaces, and after the hyphens of a word that
@@ -346,9 +333,7 @@ fn pieces(text: &str, width: usize) -> impl Iterator<Item = &str> {
 }
 
 fn longest_piece(text: &str) -> usize {
-    let (margin, text) = text.split_at(margin_length(text));
-    margin.width()
-        + pieces(text, TEXT_ROOM).map(|piece| piece.trim_end().width()).max().unwrap_or(0)
+    pieces(text, TEXT_ROOM).map(|piece| piece.trim_end().width()).max().unwrap_or(0)
 }
 
 /// Breaks a text into lines of at most `width` columns, where its pieces allow it.
@@ -375,14 +360,6 @@ mod tests {
         assert_eq!(wrap("passive-standby", 10), ["passive-", "standby"]);
         assert_eq!(wrap("unbreakable", 3), ["unbreakable"]);
         assert_eq!(wrap("", 3), [""]);
-    }
-
-    #[test]
-    fn a_wrapped_name_keeps_its_indent() {
-        for margin in ["\u{a0}\u{a0}", "✕\u{a0}"] {
-            let lines = wrap_stack(&[Cell::from(format!("{margin}one two three"))], 9);
-            assert_eq!(texts(&[lines]), [&format!("{margin}one two"), "  three"]);
-        }
     }
 
     #[test]
