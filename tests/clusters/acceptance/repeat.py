@@ -6,7 +6,16 @@ import shutil
 import tempfile
 from pathlib import Path
 
-from common import AFTERMATH, OUT, chosen, records, repeatable, seeds, seeds_option, systems
+from common import (
+    AFTERMATH,
+    OUT,
+    chosen,
+    records,
+    repeatable,
+    seeds,
+    seeds_option,
+    systems,
+)
 
 CASES = {
     "template": "fenced",
