@@ -22,9 +22,6 @@ FIRST_CELL = re.compile(r"\[\S+ (?P<version>\S+)\]\(\.\./(?P<scenario>\S+)\)(, (
 # The kinds of anomaly as the page names them, and their fields in a record's counts.
 KINDS = {"lost": "lost", "duplicated": "duplicates", "wrong": "wrong", "unexpected": "unexpected"}
 MAX_SEEDS = 5
-MAX_KILLS = 3
-# The calls of three jobs that were neither lost nor repeated.
-CONTROL = "1 1 1"
 CRASHES = "--faults process-crash"
 # The options of the libraries that do not get a whole sweep of crashes, as the page gives them.
 OPTIONS = {
@@ -150,13 +147,9 @@ def repeat_kills(page: str) -> list[str]:
     """Runs each `kill.py` of the page. Its comment has the calls or rows of each job."""
     problems = []
     for command, expected in re.findall(r"^(.*/kill\.py .*?) +# (.*)$", page, re.MULTILINE):
-        # A finding may be a race, which a busy machine can miss. A control must hold at once.
-        for _ in range(1 if expected == CONTROL else MAX_KILLS):
-            result = subprocess.run(shlex.split(command), cwd=HERE, capture_output=True, check=False)
-            calls = result.stdout.decode().rpartition(":")[2].strip()
-            print(f"{command}: {calls}")
-            if result.returncode != 0 or calls != CONTROL:
-                break
+        result = subprocess.run(shlex.split(command), cwd=HERE, capture_output=True, check=False)
+        calls = result.stdout.decode().rpartition(":")[2].strip()
+        print(f"{command}: {calls}")
         if result.returncode != 0:
             problems.append(f"{command} failed:\n{result.stderr.decode()}")
         elif calls != expected:
