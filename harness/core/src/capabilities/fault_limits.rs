@@ -45,6 +45,13 @@ const NO_ABORTS: FaultLimit = FaultLimit::Setting {
     hint: "remove `abort` and `after`",
 };
 
+const NO_OUTCOMES: FaultLimit = FaultLimit::Setting {
+    key: "keeps",
+    usage: "with `keeps`",
+    why: "only the disks of a cluster have these outcomes",
+    hint: "remove `keeps`, and try more seeds",
+};
+
 /// Rejects the options that only the disk of a service has.
 fn needs_page_cache(effect: Effect) -> Option<FaultLimit> {
     let (key, usage, hint) = match effect {
@@ -79,6 +86,7 @@ pub(super) fn strategy_limit(effect: Effect) -> Option<FaultLimit> {
         Effect::Command => Some(NO_SCRIPTS),
         Effect::Preempt { .. } => Some(NO_THREADS),
         Effect::Cluster(_) => Some(NO_CLUSTER),
+        Effect::Crash { leaves: Left::Chosen, .. } => Some(NO_OUTCOMES),
         Effect::Crash { .. } | Effect::Storage(StorageEffect::FailMidway { .. }) => {
             needs_page_cache(effect)
         }
@@ -116,6 +124,7 @@ pub(super) fn service_limit(effect: Effect) -> Option<FaultLimit> {
         }
         Effect::Command => Some(NO_SCRIPTS),
         Effect::Preempt { .. } => None,
+        Effect::Crash { leaves: Left::Chosen, .. } => Some(NO_OUTCOMES),
         Effect::Cluster(_) => Some(NO_CLUSTER),
         Effect::Pause { .. } | Effect::Link(LinkEffect::LoseHeartbeats { .. }) => {
             process_limit(effect)
@@ -169,6 +178,7 @@ pub(super) fn process_limit(effect: Effect) -> Option<FaultLimit> {
         Effect::Command => Some(NO_SCRIPTS),
         Effect::Preempt { .. } => Some(NO_THREADS),
         Effect::Cluster(_) => Some(NO_CLUSTER),
+        Effect::Crash { leaves: Left::Chosen, .. } => Some(NO_OUTCOMES),
         Effect::Crash { .. } | Effect::Storage(StorageEffect::FailMidway { .. }) => {
             needs_page_cache(effect)
         }
@@ -226,6 +236,7 @@ pub(super) fn real_engine_limit(effect: Effect) -> Option<FaultLimit> {
                 hint: "remove `told`",
             });
         }
+        Effect::Crash { leaves: Left::Chosen, .. } => return Some(NO_OUTCOMES),
         Effect::Crash { leaves: Left::Nothing, .. } => "all processes run on this one machine",
         Effect::Link(_) => "the proxy sees byte streams, not packets",
         Effect::Storage(_) => "the disk of an engine can only lose power",

@@ -122,6 +122,7 @@ faults! {
 }
 
 pub use overlap::Rival;
+pub use power_loss::Keeps;
 
 impl FaultSettings {
     /// The script of a `command` fault; `None` for other kinds.
@@ -138,6 +139,21 @@ impl FaultSettings {
             FaultSettings::FileCorrupt(fault) => fault.file.as_deref(),
             FaultSettings::FileTruncate(fault) => fault.file.as_deref(),
             _ => None,
+        }
+    }
+
+    /// The outcome of a `power-loss`, if it names one.
+    pub fn keeps(&self) -> Option<Keeps> {
+        match self {
+            FaultSettings::PowerLoss(loss) => loss.keeps,
+            _ => None,
+        }
+    }
+
+    /// Gives a `power-loss` this outcome. Other kinds stay as they are.
+    pub fn set_keeps(&mut self, keeps: Keeps) {
+        if let FaultSettings::PowerLoss(loss) = self {
+            loss.keeps = Some(keeps);
         }
     }
 
@@ -386,6 +402,8 @@ pub enum Left {
     Synced,
     /// As [`Left::Synced`], and a file may keep its new size without its new data, or the reverse.
     SizeOrData,
+    /// What was fsynced, and the part of the rest that [`FaultSettings::keeps`] names.
+    Chosen,
     Nothing,
 }
 

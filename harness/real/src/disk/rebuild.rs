@@ -199,19 +199,34 @@ impl Rebuild<'_> {
         let newest = file.metadata()?.len();
         let length = self.surviving_length(synced, newest, data);
         let unit = if self.model == Model::Harsh { SECTOR } else { PAGE };
+        // On ext4, a file grows only over data that has been written.
+        let is_appended =
+            |at: u64| self.model == Model::Ext4 && length > synced && at + unit > synced;
         let mut last = None;
+        let mut overwritten = Vec::new();
         differences([durable, file], 0..length, unit, |at, _| {
             last = Some(at);
+            if !is_appended(at) {
+                overwritten.push(at);
+            }
             Ok(())
         })?;
+        let tear = match data {
+            Survival::Part(_) if self.remains.must_tear => Tear::draw(&overwritten, self.draw),
+            _ => None,
+        };
         let mut has_lost = length != newest;
         let mut has_kept = length != synced;
         differences([durable, file], 0..length, unit, |at, old| {
-            // On ext4, a file grows only over data that has been written.
-            let is_appended = self.model == Model::Ext4 && length > synced && at + unit > synced;
-            // Unless all survives, the last block is lost, so that the loss tests something.
-            let may_survive = data == Survival::All || Some(at) != last;
-            if is_appended || may_survive && data.keeps(self.draw) {
+            let survives = match tear {
+                _ if is_appended(at) => true,
+                Some(Tear { kept, .. }) if at == kept => true,
+                Some(Tear { lost, .. }) if at == lost => false,
+                // Unless all survives, the last block is lost, so that the loss tests something.
+                None if data != Survival::All && Some(at) == last => false,
+                _ => data.keeps(self.draw),
+            };
+            if survives {
                 has_kept = true;
                 return Ok(());
             }
@@ -241,11 +256,41 @@ impl Rebuild<'_> {
             (Survival::All, _) => newest,
             // The length is in the journal, which has been committed only if the names survive.
             (Survival::Part(_), Model::Ext4) if self.remains.names != Survival::All => synced,
+            (Survival::Part(_), Model::Ext4) if self.remains.must_tear => {
+                page_boundary_between(synced, newest, self.draw).unwrap_or(synced)
+            }
             (Survival::Part(_), Model::Ext4) => cut_off_at(PAGE, self.draw),
             (Survival::Part(_), Model::Harsh) if self.draw.below(2) == 0 => newest,
             (Survival::Part(_), Model::Harsh) => cut_off_at(SECTOR, self.draw),
         }
     }
+}
+
+/// The offsets of two overwritten blocks of a file, of which only one survives.
+#[derive(Clone, Copy)]
+struct Tear {
+    kept: u64,
+    lost: u64,
+}
+
+impl Tear {
+    /// Draws two of these blocks; `None` if there are fewer.
+    fn draw(blocks: &[u64], draw: &mut Draw) -> Option<Tear> {
+        let count = blocks.len() as u64;
+        if count < 2 {
+            return None;
+        }
+        let kept = draw.below(count);
+        let lost = (kept + 1 + draw.below(count - 1)) % count;
+        Some(Tear { kept: blocks[kept as usize], lost: blocks[lost as usize] })
+    }
+}
+
+/// Draws the start of a page that lies above `low` and below `high`, if there is one.
+fn page_boundary_between(low: u64, high: u64, draw: &mut Draw) -> Option<u64> {
+    let first = low / PAGE + 1;
+    let last = (high - 1) / PAGE;
+    (first <= last).then(|| (first + draw.below(last - first + 1)) * PAGE)
 }
 
 fn set_attributes(path: &Path, entry: &Entry) -> io::Result<()> {

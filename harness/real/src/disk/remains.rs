@@ -5,6 +5,7 @@
 //! luck. So consecutive seeds take the outcomes in turn, and the one that loses nothing comes last.
 
 use super::durable::Model;
+use aftermath_core::faults::Keeps;
 use aftermath_core::survival::Survival::{self, All, Nothing, Part};
 
 /// What survives on the disk of a real server.
@@ -14,22 +15,18 @@ pub struct Remains {
     pub names: Survival,
     /// For file contents.
     pub data: Survival,
+    /// Whether a file with several unsynced pages keeps some and loses some for certain, if a part
+    /// of the data survives. Otherwise chance may keep none.
+    pub must_tear: bool,
 }
 
 const SYNCED: Remains = Remains::SYNCED;
-const SOME_DATA: Remains = Remains { names: Nothing, data: Part(50) };
-const SOME_NAMES: Remains = Remains { names: Part(80), data: Nothing };
-const SOME_OF_BOTH: Remains = Remains { names: Part(80), data: Part(50) };
-const NAMES: Remains = Remains { names: All, data: Nothing };
-const TORN: Remains = Remains { names: All, data: Part(50) };
-const EVERYTHING: Remains = Remains { names: All, data: All };
-
-/// ext4 commits all names together.
-#[rustfmt::skip]
-const ON_EXT4: [Remains; 20] = [
-    SYNCED, TORN, SYNCED, NAMES, SYNCED, SOME_DATA, SYNCED, TORN, SYNCED, NAMES,
-    SYNCED, TORN, SYNCED, SOME_DATA, SYNCED, NAMES, SYNCED, TORN, SYNCED, EVERYTHING,
-];
+const SOME_DATA: Remains = Remains { data: Part(50), ..SYNCED };
+const SOME_NAMES: Remains = Remains { names: Part(80), ..SYNCED };
+const SOME_OF_BOTH: Remains = Remains { names: Part(80), ..SOME_DATA };
+const NAMES: Remains = Remains { names: All, ..SYNCED };
+const TORN: Remains = Remains { names: All, ..SOME_DATA };
+const EVERYTHING: Remains = Remains { data: All, ..NAMES };
 
 /// On a device that tears, each name has a fate of its own, and the data never survives whole.
 #[rustfmt::skip]
@@ -40,15 +37,25 @@ const HARSH: [Remains; 10] = [
 
 impl Remains {
     /// Only what was synced survives.
-    pub const SYNCED: Remains = Remains { names: Nothing, data: Nothing };
+    pub const SYNCED: Remains = Remains { names: Nothing, data: Nothing, must_tear: false };
 
     /// The outcome for a seed. The losses of one run should differ, so each has a small `offset`.
     pub fn of_seed(seed: u64, offset: usize, model: Model) -> Remains {
-        let outcomes: &[Remains] = match model {
-            Model::Ext4 => &ON_EXT4,
-            Model::Harsh => &HARSH,
-        };
-        let turn = (seed % outcomes.len() as u64) as usize + offset;
-        outcomes[turn % outcomes.len()]
+        let turn = seed.wrapping_add(offset as u64);
+        match model {
+            Model::Ext4 => Remains { must_tear: false, ..Remains::chosen(Keeps::in_turn(turn)) },
+            Model::Harsh => HARSH[(turn % HARSH.len() as u64) as usize],
+        }
+    }
+
+    /// The outcome that a fault names. ext4 commits all names together.
+    pub fn chosen(keeps: Keeps) -> Remains {
+        match keeps {
+            Keeps::Synced => SYNCED,
+            Keeps::Names => NAMES,
+            Keeps::Torn => Remains { must_tear: true, ..TORN },
+            Keeps::Pages => Remains { must_tear: true, ..SOME_DATA },
+            Keeps::Everything => EVERYTHING,
+        }
     }
 }

@@ -16,10 +16,14 @@ const MODELS: [Model; 2] = [Model::Ext4, Model::Harsh];
 const WHOLE: Range<u64> = 0..u64::MAX;
 
 /// What a kill leaves.
-const EVERYTHING: Remains = Remains { names: Survival::All, data: Survival::All };
-const ONLY_NAMES: Remains = Remains { names: Survival::All, data: Survival::Nothing };
-const TORN_DATA: Remains = Remains { names: Survival::All, data: Survival::Part(50) };
-const SOME_NAMES: Remains = Remains { names: Survival::Part(50), data: Survival::Nothing };
+const EVERYTHING: Remains =
+    Remains { names: Survival::All, data: Survival::All, ..Remains::SYNCED };
+const ONLY_NAMES: Remains =
+    Remains { names: Survival::All, data: Survival::Nothing, ..Remains::SYNCED };
+const TORN_DATA: Remains =
+    Remains { names: Survival::All, data: Survival::Part(50), ..Remains::SYNCED };
+const SOME_NAMES: Remains =
+    Remains { names: Survival::Part(50), data: Survival::Nothing, ..Remains::SYNCED };
 
 struct Server {
     root: PathBuf,
@@ -211,6 +215,25 @@ fn a_torn_append_keeps_whole_pages_on_ext4() {
     });
     let whole = format!("old synced{}", "x".repeat(12_000));
     assert_eq!(left, [10, 4096, 8192].map(|length| format!("a={}", &whole[..length])));
+}
+
+#[test]
+fn an_outcome_that_is_named_torn_tears_with_every_seed() {
+    let torn = Remains::chosen(aftermath_core::faults::Keeps::Torn);
+    let appended = outcomes(Model::Ext4, torn, |server| {
+        server.append("a", &[b'x'; 4_090]);
+        server.fsync("a");
+        server.append("a", b"record");
+    });
+    assert_eq!(appended, [format!("a=old{}rec", "x".repeat(4_090))]);
+
+    let overwritten = outcomes(Model::Ext4, torn, |server| {
+        server.write_at("a", 0, &[b'x'; 8_192]);
+        server.fsync("a");
+        server.write_at("a", 4_095, b"12");
+    });
+    let around_the_boundary = overwritten.iter().map(|file| &file["a=".len() + 4_095..][..2]);
+    assert_eq!(Vec::from_iter(around_the_boundary), ["1x", "x2"]);
 }
 
 #[test]

@@ -99,7 +99,7 @@ impl World<'_> {
         }
         match leaves {
             Left::Written => machine.disk.kill(),
-            Left::Synced | Left::SizeOrData => {
+            Left::Synced | Left::SizeOrData | Left::Chosen => {
                 let lost = machine.disk.lose_power_with(leaves == Left::SizeOrData);
                 fault.had("files and folders with writes that were not fsynced", lost);
             }

@@ -13,13 +13,14 @@ use crate::finding::{
 };
 use aftermath_core::Registry;
 use aftermath_core::computing::CHARGES_FILE;
+use aftermath_core::faults::Keeps;
 use aftermath_core::finding::Archiving;
 use aftermath_record::record::{Record, Status};
 use aftermath_record::words::{self, plural};
 use aftermath_runner::judge::record::{RunId, quote};
 use aftermath_runner::judge::signature::Signature;
 use aftermath_runner::subject::workload::WorkloadSubject;
-use aftermath_scenario::config::{Scenario, ServiceCase};
+use aftermath_scenario::config::{FaultAt, Scenario, ServiceCase};
 use std::fs;
 use std::io::{self, IsTerminal};
 use std::path::{Path, PathBuf};
@@ -73,6 +74,7 @@ pub fn replay(args: &ReplayArgs, registry: &Registry, version: &str) -> Result<E
     ask_for_trust(args, &folder)?;
 
     let scenario = &mut load(&[folder.join(SCENARIO_FILE)], &[], registry)?[0];
+    keep_released_outcomes(scenario);
     if folder.join(CHARGES_FILE).exists() {
         charges::apply(&folder.join(CHARGES_FILE), scenario)?;
     }
@@ -96,6 +98,16 @@ pub fn replay(args: &ReplayArgs, registry: &Registry, version: &str) -> Result<E
         Format::Json => complain(&conclusion),
     }
     Ok(output.exit(exit))
+}
+
+/// An archive names the outcome of each power loss at a step, unless it is from a release in which
+/// that was always the same.
+fn keep_released_outcomes(scenario: &mut Scenario) {
+    for fault in scenario.services.iter_mut().flat_map(|case| &mut case.config.faults) {
+        if matches!(fault.at, FaultAt::Step { .. }) && fault.settings.keeps().is_none() {
+            fault.settings.set_keeps(Keeps::Synced);
+        }
+    }
 }
 
 /// An archive has one run, so the options that choose among several are mistakes.

@@ -30,7 +30,7 @@ mod twins;
 
 use aftermath_core::cluster::ClusterSpec;
 use aftermath_core::computing::EarlierCharges;
-use aftermath_core::faults::{self, FaultSettings, Rival};
+use aftermath_core::faults::{self, FaultSettings, Keeps, Rival};
 use aftermath_core::points::Action;
 use aftermath_core::seed::Seed;
 use aftermath_core::workload::Recorded;
@@ -335,11 +335,12 @@ impl<'a> ClusterSweep<'a> {
     fn fault(&self, trial: &Trial, is_first: bool) -> FaultConfig {
         let Trial { kind, point, role, form, .. } = trial;
         let entry = faults::ALL.iter().find(|entry| entry.name == kind.name());
-        let settings = match form {
+        let mut settings = match form {
             Form::Usual | Form::InWait(_) => (entry.expect("each kind names a fault").default)(),
             Form::AfterEffect => FaultSettings::error_after_effect(),
             Form::With(id) => FaultSettings::overlap_with(Rival::Named(id)),
         };
+        settings.set_keeps(Keeps::Synced);
         let Settings { down_ns, first_down_ns, pause_ns, .. } = self.settings;
         let chosen_ns = first_down_ns.filter(|_| is_first).or(down_ns);
         let own_role = self.spec.roles.iter().find(|own| own.name == *role);

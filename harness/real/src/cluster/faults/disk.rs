@@ -9,7 +9,6 @@ use crate::cluster::node::traced_fault::TracedFault;
 use crate::disk::{Model, Remains, Unsynced};
 use crate::error::Result;
 use crate::os::text::printable;
-use aftermath_core::hosts::HostAt;
 use std::path::PathBuf;
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -173,10 +172,8 @@ pub fn after_crash(loss: Loss, target: &Target) -> Result<()> {
 
 fn choose_remains(model: Model, target: &Target) -> Remains {
     let plan = &target.run.plan;
-    // A sweep has one seed and few power losses after a step, so each takes all that it can. The
-    // crash after the same step shows what happens if everything is kept.
-    if model == Model::Ext4 && matches!(plan.faults[target.fault].at, HostAt::Step { .. }) {
-        return Remains::SYNCED;
+    if let (Model::Ext4, Some(keeps)) = (model, target.settings().keeps()) {
+        return Remains::chosen(keeps);
     }
     Remains::of_seed(plan.seed, target.fault + target.node.host.number, model)
 }

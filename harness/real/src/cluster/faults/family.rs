@@ -133,7 +133,7 @@ fn translate(effect: Effect) -> Option<Family> {
         Effect::Crash { closes_connections, leaves, .. } => {
             let loss = match leaves {
                 Left::Written => Loss::Nothing,
-                Left::Synced => Loss::Unsynced,
+                Left::Synced | Left::Chosen => Loss::Unsynced,
                 Left::Nothing => Loss::Everything,
                 Left::SizeOrData => return None,
             };

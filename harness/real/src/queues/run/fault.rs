@@ -92,7 +92,9 @@ pub fn action(fault: &HostFault) -> Result<Action> {
         Effect::Link(LinkEffect::Cut | LinkEffect::Hold) => {
             link(&fault.place).map(|(link, ways)| Action::Hold(link, ways))
         }
-        effect @ (Effect::Crash { leaves: Left::SizeOrData | Left::Nothing, .. }
+        effect @ (Effect::Crash {
+            leaves: Left::SizeOrData | Left::Chosen | Left::Nothing, ..
+        }
         | Effect::Link(
             LinkEffect::Reset { told: false, .. }
             | LinkEffect::Slow { .. }

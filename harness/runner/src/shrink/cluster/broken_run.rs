@@ -115,7 +115,9 @@ fn draws_from_seed(fault: &FaultConfig) -> bool {
     let ends = fault.place.ends().into_iter().flatten().map(|end| end.operator.as_str());
     let is_drawn = |name: &str| [RANDOM, MAJORITY, MINORITY].contains(&name);
     let draws_effect = match fault.settings.effect() {
-        Effect::Crash { leaves, .. } => matches!(leaves, Left::Synced | Left::SizeOrData),
+        Effect::Crash { leaves, .. } => {
+            matches!(leaves, Left::Synced | Left::SizeOrData | Left::Chosen)
+        }
         Effect::Preempt { .. } | Effect::Cluster(ClusterEffect::StallThread) => true,
         effect @ Effect::Cluster(_) => effect.is_of_chance(),
         _ => false,
