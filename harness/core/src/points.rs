@@ -4,6 +4,7 @@
 //! Points with the same name are one *step* of the program. Scenarios address a point by that name
 //! and a count, so a name has nothing that differs from one input to the next.
 
+use crate::faults::Keeps;
 use crate::injection::InjectedFault;
 use aftermath_units::Nanos;
 use serde::{Deserialize, Serialize};
@@ -44,6 +45,9 @@ pub struct Points {
     pub locks: Vec<Point>,
     /// The indices of the sends of servers that their clients did not read during the load.
     pub unread: BTreeSet<usize>,
+    /// By the index of a point, the outcomes with which a power loss there would probably leave
+    /// neither what was synced nor what was written.
+    pub partial_outcomes: BTreeMap<usize, Vec<Keeps>>,
     /// Whether the load had more points than a run keeps.
     pub is_cut: bool,
     /// The first point of each step that a node made only after the load.

@@ -79,7 +79,7 @@ mod writes;
 pub use accounts::Metering;
 pub use aftermath_service::network::{Network, Unsent};
 pub use delay::{Delay, StallOrder};
-pub use supervisor::{Answer, Ending, Event, Host, HostProcess, Reaction, Supervisor};
+pub use supervisor::{Answer, Ending, Event, Extent, Host, HostProcess, Reaction, Supervisor};
 pub use tap::Transfer;
 
 use std::io;

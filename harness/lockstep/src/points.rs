@@ -9,7 +9,7 @@ use crate::file::{Inode, Kind};
 use crate::locks::Lock;
 use crate::signals;
 use crate::socket::Socket;
-use crate::supervisor::{Event, Reaction};
+use crate::supervisor::{Event, Extent, Reaction};
 use crate::tap::{SocketEvent, Tap};
 use crate::thread::Origin;
 use crate::watchers::lock;
@@ -49,7 +49,7 @@ impl World {
         let (host, lock) = call.host.zip(Lock::of(call))?;
         let locked = path_of(call, call.int(0))?;
         let path = Some(PathBuf::from(lock.guarded_file(call, &locked.to_string_lossy())?));
-        self.report(host, Event::File { change: FileChange::Lock, path });
+        self.report(host, Event::File { change: FileChange::Lock, path, extent: None });
         let in_a_row = &mut self.thread(call.thread).transactions_in_a_row;
         *in_a_row = in_a_row.saturating_add(1);
         Some(lock)
@@ -86,10 +86,15 @@ impl World {
                 (SocketEvent::Moved(_), None) => {}
             }
         }
-        if let (Some(host), Outcome::Done(0..)) = (host, &outcome)
+        if let (Some(host), Outcome::Done(result @ 0..)) = (host, &outcome)
             && let Some((change, path)) = self.file_change(call)
         {
-            self.report(host, Event::File { change, path });
+            let mut extent = None;
+            if change == FileChange::Write && self.supervisor.watches_extents() {
+                let fd = self.wait_state(call).changed_fd;
+                extent = fd.and_then(|fd| extent_of(call, fd, *result as u64));
+            }
+            self.report(host, Event::File { change, path, extent });
         }
         if let (Some(host), Outcome::Done(count @ 1..)) = (host, &outcome)
             && matches!(call.number, SYS_write | SYS_writev)
@@ -220,6 +225,24 @@ fn change_by_descriptor(call: &Call) -> FileChange {
         SYS_creat | SYS_ftruncate => FileChange::Truncate,
         _ => FileChange::Write,
     }
+}
+
+/// Where a call has just written `count` bytes to a file; `None` if it has written none.
+fn extent_of(call: &Call, fd: c_int, count: u64) -> Option<Extent> {
+    if count == 0 {
+        return None;
+    }
+    let has_offset = matches!(call.number, SYS_pwrite64 | SYS_pwritev | SYS_pwritev2);
+    let end = match call.args[3] {
+        // With the offset -1, `pwritev2` writes at the position of the descriptor.
+        offset if has_offset && offset != u64::MAX => offset + count,
+        _ => {
+            let about = std::fs::read_to_string(call.thread.file(&format!("fdinfo/{fd}"))).ok()?;
+            about.lines().next()?.strip_prefix("pos:")?.trim().parse().ok()?
+        }
+    };
+    let length = std::fs::metadata(call.thread.file(&format!("fd/{fd}"))).ok()?.len();
+    Some(Extent { start: end.checked_sub(count)?, end, is_last: end >= length })
 }
 
 /// The path of an open file, as its host sees it. A file that has no name any more has none.

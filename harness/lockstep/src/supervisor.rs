@@ -42,6 +42,9 @@ pub trait Supervisor {
     /// Whether the log lines that programs write now are among those points.
     fn watches_logs(&self) -> bool;
 
+    /// Whether the point of a write to a file says which bytes it has written.
+    fn watches_extents(&self) -> bool;
+
     /// Takes something that the program of a host has just done.
     fn pass_point(&mut self, host: usize, now_ns: i64, event: Event) -> Reaction;
 
@@ -130,9 +133,21 @@ pub enum Event {
         change: FileChange,
         /// The path as the host sees it; `None` for a sync of many files.
         path: Option<PathBuf>,
+        /// Set for a write if the supervisor watches extents.
+        extent: Option<Extent>,
     },
     /// It has written these bytes to the log of its host.
     Log(Vec<u8>),
+}
+
+/// The part of a file that one call has written.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct Extent {
+    pub start: u64,
+    /// The offset after its last byte.
+    pub end: u64,
+    /// Whether the file ends there too, as it does after an append.
+    pub is_last: bool,
 }
 
 /// What becomes of a program after an [`Event`].

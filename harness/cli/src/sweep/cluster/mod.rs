@@ -336,11 +336,13 @@ impl<'a> ClusterSweep<'a> {
         let Trial { kind, point, role, form, .. } = trial;
         let entry = faults::ALL.iter().find(|entry| entry.name == kind.name());
         let mut settings = match form {
-            Form::Usual | Form::InWait(_) => (entry.expect("each kind names a fault").default)(),
+            Form::Usual | Form::InWait(_) | Form::Keeping(_) => {
+                (entry.expect("each kind names a fault").default)()
+            }
             Form::AfterEffect => FaultSettings::error_after_effect(),
             Form::With(id) => FaultSettings::overlap_with(Rival::Named(id)),
         };
-        settings.set_keeps(Keeps::Synced);
+        settings.set_keeps(if let Form::Keeping(keeps) = form { *keeps } else { Keeps::Synced });
         let Settings { down_ns, first_down_ns, pause_ns, .. } = self.settings;
         let chosen_ns = first_down_ns.filter(|_| is_first).or(down_ns);
         let own_role = self.spec.roles.iter().find(|own| own.name == *role);

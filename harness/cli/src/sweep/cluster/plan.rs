@@ -129,6 +129,9 @@ impl Plan {
                 let mut own = survey.trials(step, kind, &chosen.points);
                 if kind == Kind::Stop && is_asked {
                     own.extend(survey.stop_in_wait(step, own.len()));
+                } else if kind == Kind::PowerLoss && is_asked {
+                    let all = survey.candidates(step, kind);
+                    own.extend(survey.partial_losses(step, &all, scope.every_point, own.len()));
                 } else if kind == Kind::Overlap && is_asked {
                     let others = survey.other_overlaps(step, &chosen.points, own.len());
                     if others.len() > OTHER_OVERLAPS_MAX {

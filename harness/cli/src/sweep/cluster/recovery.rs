@@ -60,6 +60,9 @@ impl<'a> Recovery<'a> {
                 chosen.insert(0, earliest);
                 chosen.truncate(POINTS_OF_STEP_MAX);
                 trials.extend(survey.trials(step, *kind, &chosen));
+                if *kind == Kind::PowerLoss {
+                    trials.extend(survey.partial_losses(step, &candidates, false, chosen.len()));
+                }
             }
         }
         trials.sort_by_key(|trial| trial.rank);

@@ -3,6 +3,7 @@
 use super::choice::Circumstances;
 use super::inputs::Inputs;
 use super::trial::{Form, Kind, Scope, Timing, Trial};
+use aftermath_core::faults::Keeps;
 use aftermath_core::points::{Action, FileChange, Message, Point, Points, Side};
 use aftermath_runner::steps::{Roles, Step, Steps};
 use aftermath_systems::protocol::{MILLISECOND, Nanos};
@@ -233,6 +234,32 @@ impl<'a> Survey<'a> {
             }
             _ => vec![Form::Usual],
         }
+    }
+
+    /// The power losses at a step that keep a part of what is unsynced. Each outcome is tried at the
+    /// middle one of the points where it can occur, or at all of them. `rank` is that of the first trial.
+    pub fn partial_losses(
+        &self,
+        step: &Step,
+        candidates: &[usize],
+        at_all: bool,
+        rank: usize,
+    ) -> Vec<Trial> {
+        let mut by_outcome: BTreeMap<Keeps, Vec<usize>> = BTreeMap::new();
+        for index in candidates {
+            for keeps in self.observed.points.partial_outcomes.get(index).into_iter().flatten() {
+                by_outcome.entry(*keeps).or_default().push(*index);
+            }
+        }
+        let mut trials = Vec::new();
+        for (keeps, indices) in by_outcome {
+            let middle = (indices.len() - 1) / 2;
+            for index in if at_all { &indices[..] } else { &indices[middle..=middle] } {
+                let form = Form::Keeping(keeps);
+                trials.push(self.trial(step, Kind::PowerLoss, *index, form, rank + trials.len()));
+            }
+        }
+        trials
     }
 
     /// The overlaps at the other points of a step that act on what the program has just read. Whether

@@ -343,6 +343,20 @@ fn faults_that_leave_the_same_state_share_a_run() {
 }
 
 #[test]
+fn the_one_write_that_can_tear_gets_a_run_of_its_own() {
+    let mut run = Run::default();
+    for _ in 0..20 {
+        run.pass("worker1", Action::File(FileChange::Write, "log".into()), None);
+        run.pass("worker1", Action::File(FileChange::Sync, "log".into()), None);
+    }
+    let torn = aftermath_core::faults::Keeps::Torn;
+    run.points.partial_outcomes.insert(34, vec![torn]);
+    let plan = planned(&run.points, &Scope { kinds: [Kind::PowerLoss].into(), ..Scope::default() });
+    let tearing = plan.trials.iter().filter(|trial| trial.form == Form::Keeping(torn));
+    assert_eq!(Vec::from_iter(tearing.map(|trial| &trial.point)), [&run.points.list[34]]);
+}
+
+#[test]
 fn sigterm_is_sent_only_to_a_handler_and_also_in_the_wait_before_a_step() {
     let mut run = Run::default();
     run.call(("POP", 10), 0, (0, 0));

@@ -1,5 +1,6 @@
 //! What a sweep is asked to try, and one fault at one point.
 
+use aftermath_core::faults::Keeps;
 use aftermath_core::points::{Point, without_operation};
 use aftermath_record::program_steps::TriedStep;
 use aftermath_systems::protocol::Nanos;
@@ -122,6 +123,8 @@ pub enum Form {
     Usual,
     /// An error reply comes after the call has taken effect.
     AfterEffect,
+    /// A power loss has this outcome. The usual one keeps only what was synced.
+    Keeping(Keeps),
     /// An overlap sends the input with this id, and no copy.
     With(String),
     /// The fault comes at this time, while the node waits to make its step, ns.

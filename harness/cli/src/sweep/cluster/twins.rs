@@ -4,10 +4,10 @@
 //!   system keeps running.
 //! - A power loss after a write that is not synced yet leaves what one just before it leaves.
 //!
-//! The second holds only because the power loss of a sweep keeps nothing that is unsynced. A crash at
+//! The second holds only for a power loss that keeps nothing unsynced. A crash at
 //! a request and one at its reply are no twins: a server may cancel a request whose client is gone.
 
-use super::trial::{Kind, Trial};
+use super::trial::{Form, Kind, Trial};
 use aftermath_core::points::{Action, FileChange, Point};
 use aftermath_runner::steps::WAIT_NS;
 use std::collections::BTreeMap;
@@ -34,7 +34,7 @@ pub fn merge(trials: Vec<Trial>, points: &[Point]) -> Vec<Trial> {
 /// The earliest point at which the fault of a trial leaves the same state; `None` for a kind of fault
 /// that has no twins.
 fn origin(trial: &Trial, points: &[Point]) -> Option<usize> {
-    if !matches!(trial.kind, Kind::Crash | Kind::PowerLoss) {
+    if !matches!(trial.kind, Kind::Crash | Kind::PowerLoss) || trial.form != Form::Usual {
         return None;
     }
     let start = points.partition_point(|point| point.at_ns < trial.point.at_ns);

@@ -242,6 +242,10 @@ impl Supervisor for Faults {
         self.watch.borrow().watches_logs()
     }
 
+    fn watches_extents(&self) -> bool {
+        self.watch.borrow().watches_extents()
+    }
+
     fn pass_point(&mut self, host: usize, now_ns: i64, event: Event) -> Reaction {
         let mut watch = self.watch.borrow_mut();
         let sent = self.delays.message_of(host, &event);

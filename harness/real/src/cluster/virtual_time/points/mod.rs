@@ -14,9 +14,11 @@
 //! |---|---|
 //! | `sockets` | names what a node sends and receives |
 //! | `files` | names the files that it changes |
+//! | `dirty` | says where a power loss can tear a write, or keep a name without its data |
 //! | `log_lines` | names the lines that it logs |
 //! | `triggers` | decides which faults start at a point |
 
+mod dirty;
 mod files;
 mod log_lines;
 mod sockets;
@@ -25,11 +27,13 @@ mod triggers;
 use aftermath_core::cluster::{CLIENTS, ClusterSpec};
 use aftermath_core::points::{Action, FileChange, Peer, Point, Points, Side};
 use aftermath_core::workload::{Recorded, WorkloadPlan};
-use aftermath_lockstep::{Event, Host, Reaction, Transfer};
+use aftermath_lockstep::{Event, Extent, Host, Reaction, Transfer};
+use dirty::DirtyFiles;
 use log_lines::LogLines;
 use sockets::Sockets;
 use std::collections::BTreeMap;
 use std::net::{Ipv4Addr, SocketAddr};
+use std::path::Path;
 use triggers::{Socket, Triggers};
 
 /// A run keeps at most this many points, and as many log lines.
@@ -78,6 +82,8 @@ pub struct Watch {
     sockets: Sockets,
     /// It is `None` if nothing needs the log lines.
     log_lines: Option<LogLines>,
+    /// For each node; empty unless the run lists all its points.
+    dirty: Vec<DirtyFiles>,
     /// By node and step.
     tallies: BTreeMap<(usize, String), Tally>,
     /// Whether the last point was the first of its step in the load.
@@ -94,7 +100,12 @@ impl Watch {
         let nodes = spec.nodes().count();
         let triggers = Triggers::new(plan);
         let needs_log_lines = plan.observes_points || triggers.has_log_step();
+        let mut dirty = Vec::new();
+        if plan.observes_points || plan.follows_steps {
+            dirty.resize_with(nodes, DirtyFiles::default);
+        }
         Watch {
+            dirty,
             roles: spec.nodes().map(|(_, role)| role.name.clone()).collect(),
             log_lines: needs_log_lines.then(LogLines::default),
             first_reader: if spec.application.is_some() { nodes + 1 } else { hosts.len() },
@@ -137,6 +148,11 @@ impl Watch {
         self.log_lines.is_some() && matches!(self.phase, Phase::Load { .. })
     }
 
+    /// Whether it matters now which bytes of a file a node writes.
+    pub fn watches_extents(&self) -> bool {
+        !self.dirty.is_empty() && matches!(self.phase, Phase::Load { .. })
+    }
+
     /// Whether a node has made a new step since this was last asked. Looking at its signals only
     /// then is cheap, and still finds a handler that is installed for the length of one job.
     pub fn take_new_step(&mut self) -> bool {
@@ -158,15 +174,8 @@ impl Watch {
                 self.pass_transfer(host, now_ns, &transfer, can_be_lost)
             }
             Event::File { change: FileChange::Lock, .. } if !self.watches_locks() => Reaction::GoOn,
-            Event::File { change, path } if host < self.nodes => {
-                let Some(name) = files::name(&self.hosts[host].0, &self.private, path.as_deref())
-                else {
-                    return Reaction::GoOn;
-                };
-                match self.add(host, now_ns, Action::File(change, name), None) {
-                    Some(point) => self.triggers.pass_point(host, &point, None),
-                    None => Reaction::GoOn,
-                }
+            Event::File { change, path, extent } if host < self.nodes => {
+                self.pass_file(host, now_ns, change, path.as_deref(), extent)
             }
             Event::Log(bytes) if host < self.nodes => self.pass_log(host, now_ns, &bytes),
             Event::File { .. } | Event::Log(_) => Reaction::GoOn,
@@ -175,6 +184,32 @@ impl Watch {
 
     fn watches_locks(&self) -> bool {
         self.is_application && matches!(self.phase, Phase::Load { .. })
+    }
+
+    fn pass_file(
+        &mut self,
+        node: usize,
+        now_ns: i64,
+        change: FileChange,
+        path: Option<&Path>,
+        extent: Option<Extent>,
+    ) -> Reaction {
+        let Some(name) = files::name(&self.hosts[node].0, &self.private, path) else {
+            return Reaction::GoOn;
+        };
+        // No power loss touches the folder that all nodes share.
+        let is_at_risk = !name.starts_with("$RUN/");
+        let index = self.points.list.len();
+        let Some(point) = self.add(node, now_ns, Action::File(change, name), None) else {
+            return Reaction::GoOn;
+        };
+        if let Some(dirty) = self.dirty.get_mut(node).filter(|_| is_at_risk) {
+            let outcomes = dirty.pass(change, path, extent);
+            if !outcomes.is_empty() && index < self.points.list.len() {
+                self.points.partial_outcomes.insert(index, outcomes);
+            }
+        }
+        self.triggers.pass_point(node, &point, None)
     }
 
     /// One write may have several lines, and each of them is a point.
