@@ -127,6 +127,8 @@ pub enum NeedsOperator {
     AfterMajorityDown,
     // The system may stay down after any fault.
     AfterAnyFault,
+    // The system serves again by itself, but a node that has failed may stay out of it.
+    ToRejoin,
 }
 
 /// Nodes that run the same commands.

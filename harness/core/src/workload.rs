@@ -128,6 +128,8 @@ pub struct Recorded {
     pub not_ready: Vec<String>,
     /// Set if a deterministic cluster acknowledged no write within the drain time after its faults.
     pub long_outage: Option<LongOutage>,
+    /// Set if nodes of a deterministic cluster had not recovered within the drain time.
+    pub absence: Option<Absence>,
     /// The node of each exit during the run that no signal of a fault caused.
     pub exits: Vec<String>,
     /// The times during which a node ran and its leader probe observed nothing.
@@ -213,6 +215,25 @@ pub enum LongOutage {
 impl LongOutage {
     /// The least virtual time that a cluster gets to recover, from the healing of its last fault.
     pub const AMPLE_NS: Nanos = 15 * 60 * SECOND;
+}
+
+/// What became of the nodes that were not ready within the drain time, or kept failing.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub enum Absence {
+    /// The last of these nodes got ready at this time, and the final reads followed.
+    Ended { nodes: Vec<String>, at_ns: Nanos },
+    /// These nodes had still not recovered after [`LongOutage::AMPLE_NS`].
+    Permanent(Vec<LostNode>),
+    /// The system may not be to blame. The text says why, and what to do.
+    Excused(String),
+}
+
+/// A node that never recovered.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct LostNode {
+    pub name: String,
+    /// How often it has exited since the faults healed, if it is in a crash loop.
+    pub exits: Option<u64>,
 }
 
 /// A client of a run.

@@ -6,7 +6,7 @@ use super::stuck;
 use crate::status::{AfterHealing, Evidence};
 use aftermath_core::check::Operation;
 use aftermath_core::hosts::{Capabilities, HostEnd, RunError};
-use aftermath_core::workload::{LongOutage, Recorded};
+use aftermath_core::workload::{Absence, LongOutage, LostNode, Recorded};
 use aftermath_record::words::{list, seconds, time};
 
 pub fn collect(
@@ -71,6 +71,12 @@ fn after_healing(load: &Load, backend: Capabilities) -> AfterHealing {
     };
     let last = writes(load).filter(is_late).last();
     let is_served = last.is_some_and(|write| plan.workload.model.is_acknowledged_write(write));
+    // A cluster that is down for good says more than one of its nodes does.
+    if let Some(Absence::Permanent(nodes)) = &recorded.absence
+        && recorded.long_outage != Some(LongOutage::Permanent)
+    {
+        return never_rejoined(nodes, healed);
+    }
     if let Some(LongOutage::Ended { at_ns }) = recorded.long_outage {
         return AfterHealing::NotSeen(format!(
             "the faults healed at {}, and no write was acknowledged within `drain_within`; a new \
@@ -79,16 +85,8 @@ fn after_healing(load: &Load, backend: Capabilities) -> AfterHealing {
             time(at_ns.saturating_sub(healed) as f64)
         ));
     }
-    if is_served && recorded.not_ready.is_empty() {
-        return AfterHealing::Served;
-    }
     if is_served {
-        let when =
-            if backend.is_simulated() { "again after a restart" } else { "after the faults" };
-        return AfterHealing::NotSeen(format!(
-            "{} did not get ready {when}; see the log, or raise `drain_within`",
-            list(recorded.not_ready.clone())
-        ));
+        return with_all_nodes(recorded, backend, healed);
     }
     let since = match load.healed_ns {
         Some(at) => format!("the faults healed at {}", seconds(at)),
@@ -120,6 +118,43 @@ fn after_healing(load: &Load, backend: Capabilities) -> AfterHealing {
     } else {
         AfterHealing::NotSeen(format!("{symptom}; if recovery is only slow, raise `drain_within`"))
     }
+}
+
+/// Whether all nodes were back in time, in a system that served at the end.
+fn with_all_nodes(recorded: &Recorded, backend: Capabilities, healed: u64) -> AfterHealing {
+    if let Some(Absence::Ended { nodes, at_ns }) = &recorded.absence {
+        return AfterHealing::NotSeen(format!(
+            "{} did not get ready within `drain_within`, but only {} after the faults healed; \
+             raise `drain_within`",
+            list(nodes.clone()),
+            time(at_ns.saturating_sub(healed) as f64)
+        ));
+    }
+    if recorded.not_ready.is_empty() {
+        return AfterHealing::Served;
+    }
+    let when = if backend.is_simulated() { "again after a restart" } else { "after the faults" };
+    let advice = match &recorded.absence {
+        Some(Absence::Excused(why)) => why,
+        _ => "see the log, or raise `drain_within`",
+    };
+    let nodes = list(recorded.not_ready.clone());
+    AfterHealing::NotSeen(format!("{nodes} did not get ready {when}; {advice}"))
+}
+
+fn never_rejoined(nodes: &[LostNode], healed: u64) -> AfterHealing {
+    let mut clauses = Vec::new();
+    for LostNode { name, exits } in nodes {
+        let state = match exits {
+            Some(exits) => format!("it had exited {exits} times, and kept failing"),
+            None => "it was still not ready".to_string(),
+        };
+        clauses.push(format!(
+            "node {name} never recovered: 15 minutes after the faults healed at {}, {state}",
+            seconds(healed)
+        ));
+    }
+    AfterHealing::Never(clauses.join("; "))
 }
 
 fn never_recovered(recorded: &Recorded, backend: Capabilities, symptom: &str) -> AfterHealing {

@@ -94,7 +94,7 @@ impl Hosts for Cluster {
         self.check(request)?;
         let plan = workload(request)?;
         let mut recorded = sandbox::run(&self.spec.for_plan(plan.application.as_ref()), plan)?;
-        reference::check_outage(&self.spec, plan, &mut recorded);
+        reference::check_blame(&self.spec, plan, &mut recorded);
         Ok(Response::Workload(recorded))
     }
 

@@ -40,9 +40,6 @@ const EXITS_WITHIN: Duration = Duration::from_secs(10);
 /// A node that has failed so often in a row is taken to fail for good.
 pub const FAILURES_MAX: u32 = 5;
 
-/// A node that has run for this long has started well, however it ends.
-const STABLE_AFTER: Duration = Duration::from_secs(60);
-
 /// A node that backs off waits for this fraction of the time for which it has kept failing, which is
 /// the most that backing off adds to a downtime.
 const BACKOFF_DIVISOR: u32 = 10;
@@ -103,7 +100,7 @@ impl State {
         let ended = last.until.get().copied().unwrap_or(last.from);
         self.failures = match end {
             End::Start(Exit::SUCCESS) => 0,
-            _ if ended - last.from >= STABLE_AFTER => 1,
+            _ if ended - last.from >= Node::STABLE_AFTER => 1,
             _ => self.failures + 1,
         };
         let first_failure = self.lives.iter().nth_back((self.failures as usize).saturating_sub(1));
@@ -126,6 +123,9 @@ impl State {
 }
 
 impl Node {
+    /// A node that has run for this long has started well, however it ends.
+    pub const STABLE_AFTER: Duration = Duration::from_secs(60);
+
     pub fn new(
         host: Host,
         role: Role,
@@ -178,7 +178,8 @@ impl Node {
     /// How often in a row it has exited with an error soon after its start; 0 once it runs stably.
     pub fn failures_in_a_row(&self) -> u32 {
         let state = self.state.lock();
-        let is_stable = |instance: &Arc<Instance>| instance.life.from.elapsed() >= STABLE_AFTER;
+        let is_stable =
+            |instance: &Arc<Instance>| instance.life.from.elapsed() >= Node::STABLE_AFTER;
         if state.failures == 0 || state.running().is_some_and(is_stable) {
             0
         } else {
@@ -186,12 +187,16 @@ impl Node {
         }
     }
 
-    /// Forgets its failures so far, and from now on restarts it ever later if it keeps failing. A
-    /// restart in each second of a long wait would cost minutes of CPU time.
+    /// From now on restarts it ever later if it keeps failing. A restart in each second of a long
+    /// wait would cost minutes of CPU time.
+    pub fn back_off(&self) {
+        self.state.lock().backs_off = true;
+    }
+
+    /// The same, but forgets its failures so far.
     pub fn back_off_from_now(&self) {
-        let mut state = self.state.lock();
-        state.failures = 0;
-        state.backs_off = true;
+        self.state.lock().failures = 0;
+        self.back_off();
     }
 
     /// The time until its supervisor should start it again; `None` if no restart is to come.

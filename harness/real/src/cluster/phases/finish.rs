@@ -3,8 +3,9 @@
 //! The cluster gets the drain time of the plan for this. Once its nodes are ready and one leader
 //! remains, one client shows that it serves again and makes the final read. Then all others read.
 //! A deterministic cluster that does not serve in that time gets much longer, from [`outage`].
+//! So does a node that is not ready, from [`absence`].
 
-use super::{load, outage, reads, replicas};
+use super::{absence, load, outage, reads, replicas};
 use crate::cluster::faults::Family;
 use crate::cluster::node::setup::await_ready;
 use crate::cluster::run::Run;
@@ -43,12 +44,28 @@ pub fn finish(run: &Run) -> Result<()> {
     Ok(())
 }
 
+/// The end of a run without faults, which shows whether these are to blame for an outage or a lost
+/// node.
+pub fn finish_reference(run: &Run) -> Result<()> {
+    if !outage::serves_new_clients(run)? {
+        run.recorded.lock().long_outage = Some(LongOutage::Permanent);
+    }
+    // A probe may fail by itself once the load has been over for a while.
+    sleep_until(run.instant(run.now_ns() + run.plan.drain_ns));
+    await_nodes(run, Instant::now() + run.ready_within());
+    Ok(())
+}
+
 /// Gives the cluster its drain time from `settled_ns` on, and makes all final reads. Returns whether
 /// a write has succeeded.
-fn drain(run: &Run, settled_ns: u64) -> Result<bool> {
+fn drain(run: &Run, mut settled_ns: u64) -> Result<bool> {
     let drain_ns = run.plan.drain_ns;
+    await_nodes(run, run.instant(settled_ns + drain_ns));
+    // A node that is back late may have lost writes too, so the reads come after the wait.
+    if absence::wait_out(run) {
+        settled_ns = run.now_ns();
+    }
     let deadline = run.instant(settled_ns + drain_ns);
-    await_nodes(run, deadline);
     wait_for_one_leader(run, deadline);
 
     // If the waiting has used up the time, the reads still get a third of it.
@@ -69,6 +86,7 @@ fn drain(run: &Run, settled_ns: u64) -> Result<bool> {
     // A node that was ready before the reads may have failed since.
     if run.recorded.lock().not_ready.is_empty() {
         await_nodes(run, deadline.max(run.instant(run.now_ns() + drain_ns / 6)));
+        absence::wait_out(run);
     }
     Ok(true)
 }

@@ -26,6 +26,7 @@
 //! | `actions` | repairs the operator's actions after the load, and says what became of them |
 //! | `finish` | lets the cluster recover, and makes the first of the final reads |
 //! | `outage` | waits for 15 virtual minutes if the cluster does not serve again |
+//! | `absence` | waits as long for a node that is not ready, or keeps failing |
 //! | `operator` | decides whether a correct system could need an operator after these faults |
 //! | `replicas` | makes the final reads of the other clients, and compares them |
 //! | `missing_writes` | counts the writes that each of them lacks |
@@ -33,6 +34,7 @@
 //! | `self_test` | takes the place of the load and of finish, to test the recipe's client |
 //! | `application/` | takes the place of the workload and of finish, with inputs and outputs |
 
+mod absence;
 mod actions;
 mod application;
 mod finish;
@@ -51,7 +53,6 @@ use super::run::Run;
 use super::sandbox::exchange::Purpose;
 use super::{faults, validity};
 use crate::error::Result;
-use aftermath_core::workload::LongOutage;
 use std::thread;
 use std::time::Instant;
 
@@ -80,10 +81,7 @@ pub fn execute(run: &'static Run, purpose: Purpose, begun: Instant) -> Result<()
     }
     load_with_faults(run)?;
     if purpose == Purpose::Reference {
-        if !outage::serves_new_clients(run)? {
-            run.recorded.lock().long_outage = Some(LongOutage::Permanent);
-        }
-        return Ok(());
+        return finish::finish_reference(run);
     }
 
     load::note_late_bursts(run);

@@ -9,6 +9,9 @@
 //! | an action whose `repair` never succeeded | finish it |
 //! | a clock drifted, or stepped by more than a run can wait for | set the clock |
 //! | what the scenario names in `needs_operator` | promote a node, or bootstrap the cluster |
+//!
+//! One node needs an operator sooner than the whole cluster does. A careful server does not rejoin
+//! by itself after any disk was lost, damaged or full.
 
 use super::actions;
 use crate::cluster::node::Node;
@@ -56,6 +59,28 @@ pub fn why_needed(run: &Run) -> Option<String> {
         .or_else(|| declared(run))?;
     Some(format!(
         "the cluster may need an operator, because {cause}; if recovery is only slow, raise \
+         `drain_within`"
+    ))
+}
+
+/// Why a single node may need an operator, as a clause; `None` if it should rejoin by itself.
+pub fn why_needed_to_rejoin(run: &Run) -> Option<String> {
+    let faults = injected(run);
+    let was_full = |node: &Node| {
+        let is_full = |fault: &Injected| fault.effect == Effect::Cluster(ClusterEffect::Full);
+        faults.iter().any(|fault| is_full(fault) && fault.has_hit(node))
+    };
+    let damaged =
+        names(run.nodes.iter().filter(|node| has_damaged_disk(node, &faults) || was_full(node)));
+    let cause = if !damaged.is_empty() {
+        format!("faults destroyed, damaged or filled the disk of {}", damaged.join(", "))
+    } else if run.spec.needs_operator == NeedsOperator::ToRejoin {
+        "the scenario says so (`needs_operator`)".to_string()
+    } else {
+        return why_needed(run);
+    };
+    Some(format!(
+        "a node may need an operator, because {cause}; if recovery is only slow, raise \
          `drain_within`"
     ))
 }
@@ -132,7 +157,7 @@ fn wrong_clock(run: &Run, faults: &[Injected]) -> Option<String> {
 
 fn declared(run: &Run) -> Option<String> {
     match run.spec.needs_operator {
-        NeedsOperator::Never => None,
+        NeedsOperator::Never | NeedsOperator::ToRejoin => None,
         NeedsOperator::AfterAnyFault => Some("the scenario says so (`needs_operator`)".to_string()),
         NeedsOperator::AfterMajorityDown => has_lost_majority(run)
             .then(|| "half of its nodes or more were down at once (`needs_operator`)".to_string()),

@@ -41,7 +41,7 @@ pub fn wait_out(run: &Run) -> Result<Option<LongOutage>> {
         return Ok(Some(LongOutage::Excused(why)));
     }
     let ample_ns = LongOutage::AMPLE_NS + operator::clock_steps_ns(run);
-    let is_served = match wait_cheaply(run, run.instant(healed_ns + ample_ns)) {
+    let is_served = match wait_for_service(run, run.instant(healed_ns + ample_ns)) {
         Ok(is_served) => is_served,
         // The history so far is sound, and an error of the run would discard its violations.
         Err(Error::Setup(why)) => {
@@ -63,24 +63,29 @@ pub fn serves_new_clients(run: &Run) -> Result<bool> {
 }
 
 /// When the last fault healed; `None` if none was injected.
-fn healed_ns(run: &Run) -> Option<u64> {
+pub fn healed_ns(run: &Run) -> Option<u64> {
     let recorded = run.recorded.lock();
     recorded.faults.iter().filter(|fault| fault.at.is_some()).map(|fault| fault.until).max()
 }
 
-/// Returns whether a new client is served before `until`, or just after it. The controller polls
-/// less meanwhile, because its own polling would cost more than a quiet cluster.
-fn wait_cheaply(run: &Run, until: Instant) -> Result<bool> {
+/// Returns whether a new client is served before `until`, or just after it.
+fn wait_for_service(run: &Run, until: Instant) -> Result<bool> {
+    cheaply(run, || match write_with_new_clients(run, until) {
+        Ok(false) => serves_new_clients(run),
+        served_or_error => served_or_error,
+    })
+}
+
+/// Makes a long wait. The controller polls less meanwhile, because its own polling would cost more
+/// than a quiet cluster.
+pub fn cheaply<T>(run: &Run, wait: impl FnOnce() -> T) -> T {
     let events_before = run.recorded.lock().events.len();
     let _suspension = run.leaders.suspend();
     run.is_waiting_out.store(true, Ordering::SeqCst);
-    let is_served = match write_with_new_clients(run, until) {
-        Ok(false) => serves_new_clients(run),
-        served_or_error => served_or_error,
-    };
+    let result = wait();
     run.is_waiting_out.store(false, Ordering::SeqCst);
     run.recorded.lock().events.truncate(events_before + EVENTS_MAX);
-    is_served
+    result
 }
 
 /// Replaces the clients, and lets one for each node write in turn. Returns whether a write has

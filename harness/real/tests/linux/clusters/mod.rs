@@ -97,6 +97,8 @@ pub fn tests() -> Vec<Test> {
         slow(recovery::wide::a_broken_client_is_no_failure_of_the_cluster),
         slow(recovery::a_cluster_that_may_need_an_operator_is_inconclusive),
         slow(recovery::wide::a_campaign_counts_and_shrinks_a_run_that_never_recovers),
+        slow(recovery::a_node_that_is_not_back_after_15_minutes_is_broken),
+        slow(recovery::a_node_that_is_late_or_may_need_an_operator_is_inconclusive),
         slow(recovery::work_that_the_system_holds_is_stuck_and_never_lost),
         slow(recovery::pending_work_counts_whichever_client_reports_it),
         quick(pace::operations_overlap_at_the_same_mean_rate),

@@ -63,6 +63,34 @@ pub fn a_cluster_that_may_need_an_operator_is_inconclusive() {
     }
 }
 
+pub fn a_node_that_is_not_back_after_15_minutes_is_broken() {
+    for (case, reason) in [
+        ("never-ready", "it was still not ready"),
+        ("crash-loop", "kept failing"),
+        ("ready-between-crashes", "kept failing"),
+    ] {
+        let record = replay("lost-node.toml", case, "broken", reason);
+        assert!(record["reasons"].to_string().contains("node n2 never recovered"), "{record}");
+        assert!(record["length_ns"].as_u64() > Some(15 * MINUTE_NS), "{case}");
+    }
+    for case in ["correct", "starts-at-the-fourth-try"] {
+        let project = Project::new(case, "lost-node.toml");
+        let record = project.record(&format!("replay lost-node.toml --case {case}"), 0);
+        assert_eq!(record["status"], "held", "{case}");
+    }
+}
+
+pub fn a_node_that_is_late_or_may_need_an_operator_is_inconclusive() {
+    for (case, reason) in [
+        ("slow", "n2 did not get ready within `drain_within`"),
+        ("declared", "the scenario says so"),
+        ("lost-disk", "the disk of n2"),
+        ("probe-with-a-limit", "without faults the same node"),
+    ] {
+        replay("lost-node.toml", case, "inconclusive", reason);
+    }
+}
+
 pub fn work_that_the_system_holds_is_stuck_and_never_lost() {
     let record = replay("pending.toml", "one-stuck", "inconclusive", "1 write stuck");
     assert_eq!(record["history"]["stuck"], 1);
