@@ -15,6 +15,7 @@ pub mod finding;
 pub mod hash;
 pub mod hosts;
 mod injection;
+pub mod log_lines;
 pub mod operator;
 pub mod points;
 mod registry;

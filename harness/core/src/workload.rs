@@ -10,6 +10,7 @@ use aftermath_record::record::Computer;
 use aftermath_units::{Nanos, SECOND};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
+use std::fmt;
 
 /// The table `[workload]` of a scenario, with its defaults filled in.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -130,6 +131,8 @@ pub struct Recorded {
     pub long_outage: Option<LongOutage>,
     /// Set if nodes of a deterministic cluster had not recovered within the drain time.
     pub absence: Option<Absence>,
+    /// What power losses did to files that a recovery may not expect, in the order of time.
+    pub setbacks: Vec<Setback>,
     /// The node of each exit during the run that no signal of a fault caused.
     pub exits: Vec<String>,
     /// The times during which a node ran and its leader probe observed nothing.
@@ -226,6 +229,43 @@ pub enum Absence {
     Permanent(Vec<LostNode>),
     /// The system may not be to blame. The text says why, and what to do.
     Excused(String),
+}
+
+/// What one power loss did to one file, beyond taking its last writes.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct Setback {
+    pub at_ns: Nanos,
+    pub node: String,
+    pub change: FileSetback,
+}
+
+/// The ways in which a power loss sets a file back, those that surprise a recovery most first.
+/// Paths are relative to the node's folder.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
+pub enum FileSetback {
+    RenameUndone {
+        from: String,
+        to: String,
+    },
+    /// An older file has this name again.
+    ReplacementUndone(String),
+    Emptied(String),
+    Torn(String),
+    CreationUndone(String),
+    RemovalUndone(String),
+}
+
+impl fmt::Display for FileSetback {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::RenameUndone { from, to } => write!(f, "the rename of {from} to {to} was undone"),
+            Self::ReplacementUndone(path) => write!(f, "the replacement of {path} was undone"),
+            Self::Emptied(path) => write!(f, "{path} was left empty"),
+            Self::Torn(path) => write!(f, "a write to {path} was torn"),
+            Self::CreationUndone(path) => write!(f, "the creation of {path} was undone"),
+            Self::RemovalUndone(path) => write!(f, "the removal of {path} was undone"),
+        }
+    }
 }
 
 /// A node that never recovered.

@@ -10,10 +10,15 @@ use aftermath_record::record::{Checker, Claimed, Counts, Guarantee, Record, Stat
 use aftermath_record::words;
 use std::fmt;
 
-/// Respects in which a run is broken, the leading one first: `gap + state`, `settles`, `pair`,
-/// `expectation:lost`.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub struct Signature(Vec<String>);
+pub struct Signature {
+    /// Respects in which a run is broken, the leading one first: `gap + state`, `settles`, `pair`,
+    /// `expectation:lost`.
+    kinds: Vec<String>,
+    /// The kind of the last error of a node that has failed. Records of earlier releases have none,
+    /// so a missing error is like any other.
+    error: Option<String>,
+}
 
 impl Signature {
     /// That of a run; none if it is not broken.
@@ -49,30 +54,37 @@ impl Signature {
             let missing = if lacks_number(check, record) { ":nothing" } else { "" };
             format!("expectation:{}{missing}", check.what)
         }));
-        Some(Signature(kinds))
+        let error = record.history.as_ref().and_then(|history| history.last_error.as_ref());
+        Some(Signature { kinds, error: error.map(|error| error.kind.clone()) })
     }
 
     /// Whether another run shows the same violation: led by the same respect, without a new one.
     pub fn is_shown_by(&self, other: &Signature) -> bool {
-        self.0.first() == other.0.first() && self.includes(other)
+        self.kinds.first() == other.kinds.first() && self.includes(other)
     }
 
     /// Whether it has all respects of another.
     pub fn includes(&self, other: &Signature) -> bool {
-        other.0.iter().all(|kind| self.0.contains(kind))
+        other.kinds.iter().all(|kind| self.kinds.contains(kind)) && !self.has_other_error(other)
+    }
+
+    fn has_other_error(&self, other: &Signature) -> bool {
+        self.error.as_ref().zip(other.error.as_ref()).is_some_and(|(own, other)| own != other)
     }
 
     /// Says how much of it another run has repeated, as the start of a sentence.
     pub fn describe_repetition(&self, other: &Signature) -> String {
         let (repeated, missing): (Vec<String>, Vec<String>) =
-            self.0.iter().cloned().partition(|kind| other.0.contains(kind));
-        if missing.is_empty() {
+            self.kinds.iter().cloned().partition(|kind| other.kinds.contains(kind));
+        if self.has_other_error(other) {
+            format!("The violation ({self}) did not repeat with that error")
+        } else if missing.is_empty() {
             format!("The violation ({self}) repeated")
         } else if repeated.is_empty() {
             format!("The violation ({self}) did not repeat")
         } else {
-            let repeated = Signature(repeated);
-            let missing = Signature(missing);
+            let repeated = repeated.join(" + ");
+            let missing = missing.join(" + ");
             format!("Only a part of the violation ({repeated}, but not {missing}) repeated")
         }
     }
@@ -83,7 +95,7 @@ impl Signature {
             let check = kind.strip_prefix("expectation:")?.split(':').next()?;
             Some(check == what)
         };
-        self.0.iter().filter_map(of).any(|same| same)
+        self.kinds.iter().filter_map(of).any(|same| same)
     }
 }
 
@@ -177,7 +189,8 @@ fn are(outputs: String) -> String {
 
 impl fmt::Display for Signature {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.0.join(" + "))
+        f.write_str(&self.kinds.join(" + "))?;
+        self.error.as_ref().map_or(Ok(()), |error| write!(f, ", with \"{error}\""))
     }
 }
 
@@ -186,7 +199,7 @@ mod tests {
     use super::*;
 
     fn signature(kinds: &[&str]) -> Signature {
-        Signature(kinds.iter().map(|kind| kind.to_string()).collect())
+        Signature { kinds: kinds.iter().map(|kind| kind.to_string()).collect(), error: None }
     }
 
     #[test]
@@ -218,6 +231,16 @@ mod tests {
         assert_eq!(said(&["gap", "lost", "value"]), "The violation (gap + lost) repeated");
         assert_eq!(said(&["gap"]), "Only a part of the violation (gap, but not lost) repeated");
         assert_eq!(said(&["value"]), "The violation (gap + lost) did not repeat");
+    }
+
+    #[test]
+    fn another_error_is_another_violation_and_a_missing_one_is_not() {
+        let plain = signature(&["failed"]);
+        let with = |error: &str| Signature { error: Some(error.to_string()), ..plain.clone() };
+        assert!(!with("short buffer").is_shown_by(&with("no manifest")));
+        assert!(with("short buffer").is_shown_by(&with("short buffer")));
+        assert!(plain.is_shown_by(&with("short buffer")));
+        assert_eq!(with("short buffer").to_string(), "failed, with \"short buffer\"");
     }
 
     #[test]

@@ -14,6 +14,7 @@
 //! | `device` | the syncs in flight, and what each adds to the store when it ends |
 //! | `remains` | chooses how much of the unsynced changes survives |
 //! | `rebuild` | the folders after a loss of power |
+//! | `setbacks` | says what that has done to each file |
 //! | `damage` | corrupts or truncates a file |
 
 mod damage;
@@ -24,6 +25,7 @@ mod names;
 mod pages;
 mod rebuild;
 mod remains;
+mod setbacks;
 #[cfg(test)]
 mod tests;
 

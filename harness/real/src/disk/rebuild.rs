@@ -6,9 +6,11 @@ use super::entries::Changes;
 use super::names::{Entry, Id, Kind, unless_gone};
 use super::pages::{PAGE, differences, reserved_length};
 use super::remains::Remains;
+use super::setbacks::Comparison;
 use crate::os::guard::{empty_folder, remove_folder};
 use aftermath_core::seed::Draw;
 use aftermath_core::survival::Survival;
+use aftermath_core::workload::FileSetback;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, File, Permissions};
 use std::io;
@@ -27,6 +29,8 @@ pub struct Unsynced {
     pub lost: BTreeSet<PathBuf>,
     /// Those that have kept some or all of their changes.
     pub kept: BTreeSet<PathBuf>,
+    /// What has happened to files, beyond the loss of their last writes.
+    pub setbacks: BTreeSet<FileSetback>,
 }
 
 /// Takes from the folders what was not durable and is not among the `remains`, and makes the rest
@@ -50,6 +54,7 @@ pub fn lose_power(
             before: BTreeMap::new(),
             placed: BTreeSet::new(),
             unsynced: Unsynced::default(),
+            files: Comparison::default(),
             aside: &aside,
         };
         fs::create_dir(&aside)?;
@@ -57,6 +62,9 @@ pub fn lose_power(
             let path = tree.path(folder, name);
             if matches!(entry.kind, Kind::File | Kind::Other) {
                 rebuild.put_aside(&path, entry.id)?;
+            }
+            if entry.kind == Kind::File {
+                rebuild.files.before.insert(path.clone(), entry.id);
             }
             rebuild.before.insert(path, entry.clone());
         }
@@ -66,6 +74,7 @@ pub fn lose_power(
             if entry.kind == Kind::Folder { remove_folder(&path)? } else { fs::remove_file(path)? }
         }
         rebuild.folder(id, &root)?;
+        unsynced.setbacks.extend(rebuild.files.setbacks(&root));
         let relative = |path: PathBuf| Some(path.strip_prefix(&root).ok()?.to_path_buf());
         let lost = rebuild.unsynced.lost.into_iter().chain(rebuild.before.into_keys());
         unsynced.lost.extend(lost.filter_map(relative));
@@ -114,6 +123,7 @@ struct Rebuild<'a> {
     before: BTreeMap<PathBuf, Entry>,
     placed: BTreeSet<Id>,
     unsynced: Unsynced,
+    files: Comparison,
 }
 
 impl Rebuild<'_> {
@@ -145,6 +155,7 @@ impl Rebuild<'_> {
                         self.file(&kept, entry, &path)?;
                     }
                     fs::hard_link(&kept, &path)?;
+                    self.files.after.insert(path, entry.id);
                 }
                 Kind::Other if kept.exists() => fs::hard_link(&kept, &path)?,
                 Kind::Folder | Kind::Other => {}
@@ -235,6 +246,11 @@ impl Rebuild<'_> {
         })?;
         if length != newest {
             file.set_len(length)?;
+        }
+        if length == 0 && newest > 0 {
+            self.files.emptied.insert(path.into());
+        } else if has_lost && has_kept {
+            self.files.torn.insert(path.into());
         }
         if has_lost {
             self.unsynced.lost.insert(path.into());

@@ -416,9 +416,38 @@ fn a_removed_file_comes_back_and_its_successor_gets_none_of_its_data() {
     server.append("a", b"second");
     server.append("b", b"unsynced");
     let lost = ["a", "b"].map(PathBuf::from).into();
-    assert_eq!(server.lose_power(Remains::SYNCED, 0), Unsynced { lost, kept: BTreeSet::new() });
+    let unsynced = server.lose_power(Remains::SYNCED, 0);
+    assert_eq!((unsynced.lost, unsynced.kept), (lost, BTreeSet::new()));
     assert_eq!(server.files(), "a=first");
     assert_eq!(server.lose_power(Remains::SYNCED, 0), Unsynced::default());
+}
+
+#[test]
+fn a_loss_says_what_it_has_done_to_each_file() {
+    let told = |remains, steps: fn(&mut Server)| {
+        let mut server = Server::new(Model::Ext4);
+        steps(&mut server);
+        let setbacks = server.lose_power(remains, 0).setbacks;
+        Vec::from_iter(setbacks.iter().map(ToString::to_string)).join("; ")
+    };
+    let replace: fn(&mut Server) = |server| {
+        server.append("new", b"new");
+        server.fsync("new");
+        server.rename("new", "a");
+    };
+    assert_eq!(told(Remains::SYNCED, replace), "the rename of new to a was undone");
+    assert_eq!(told(EVERYTHING, replace), "");
+    let replace_without_sync: fn(&mut Server) = |server| {
+        server.append("new", b"new");
+        server.rename("new", "a");
+    };
+    assert_eq!(told(Remains::SYNCED, replace_without_sync), "the replacement of a was undone");
+    assert_eq!(told(ONLY_NAMES, |server| server.append("b", b"new")), "b was left empty");
+    assert_eq!(told(Remains::SYNCED, |it| it.append("b", b"new")), "the creation of b was undone");
+    assert_eq!(told(Remains::SYNCED, |server| server.remove("a")), "the removal of a was undone");
+    assert_eq!(told(Remains::SYNCED, |server| server.append("a", &[b'x'; 5_000])), "");
+    let torn = Remains::chosen(aftermath_core::faults::Keeps::Torn);
+    assert_eq!(told(torn, |server| server.append("a", &[b'x'; 5_000])), "a write to a was torn");
 }
 
 #[test]
@@ -427,7 +456,7 @@ fn changes_that_survive_are_still_reported_as_unsynced() {
     server.append("a", b" new");
     server.append("b", b"new");
     let kept = ["a", "b"].map(PathBuf::from).into();
-    assert_eq!(server.lose_power(EVERYTHING, 0), Unsynced { lost: BTreeSet::new(), kept });
+    assert_eq!(server.lose_power(EVERYTHING, 0), Unsynced { kept, ..Unsynced::default() });
 }
 
 #[test]

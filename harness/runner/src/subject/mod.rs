@@ -12,6 +12,7 @@
 
 pub mod activity;
 mod application;
+mod cause;
 mod difference;
 pub mod generated;
 mod liveness;

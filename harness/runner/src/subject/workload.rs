@@ -2,6 +2,7 @@
 //! reference run. An application is run in the same way, and has reference runs.
 
 use super::application::ApplicationCase;
+use super::cause;
 use super::liveness::check_outage;
 use super::masking::mask_record;
 use super::outliving;
@@ -141,6 +142,9 @@ impl<'a> WorkloadSubject<'a> {
                 (record(&HistoryRun { scenario, case, plan, result: &result, folder }, id), result)
             }
         };
+        if let Ok(recorded) = &result {
+            cause::explain(&mut record, recorded, &self.secrets());
+        }
         if let Some(secrets) = Secrets::of_case(&case.config) {
             mask_record(&secrets, &mut record);
         }

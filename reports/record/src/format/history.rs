@@ -131,6 +131,9 @@ pub struct History {
     /// The nodes of a cluster that exited without a signal of a fault.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub exits: Vec<NodeExits>,
+    /// The last error in the log of the first node that exited or never recovered.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub last_error: Option<LastError>,
     /// Whether another node began to lead during a fault that took the leader of a cluster away;
     /// `None` if no fault did.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -370,6 +373,17 @@ pub struct ClientTally {
     pub errors: u64,
     /// Its most frequent error.
     pub error: Option<String>,
+}
+
+/// The last line of a node's log that looks like an error.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct LastError {
+    /// The node's name.
+    pub node: String,
+    /// The line, without its timestamp.
+    pub line: String,
+    /// The line with `N` in place of each value. It is part of the run's signature.
+    pub kind: String,
 }
 
 /// How often a node exited.

@@ -9,7 +9,11 @@ use crate::cluster::node::traced_fault::TracedFault;
 use crate::disk::{Model, Remains, Unsynced};
 use crate::error::Result;
 use crate::os::text::printable;
+use aftermath_core::workload::Setback;
 use std::path::PathBuf;
+
+/// The result of a run keeps so many setbacks of each power loss.
+const SETBACKS_MAX: usize = 3;
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum DiskFault {
@@ -155,6 +159,10 @@ pub fn after_crash(loss: Loss, target: &Target) -> Result<()> {
             let unsynced = disk.lose_power(model, remains, &mut target.disk_draw())?;
             target.report(&describe_loss(&unsynced));
             let mut recorded = target.run.recorded.lock();
+            let at_ns = recorded.faults[target.fault].at.unwrap_or_else(|| target.run.now_ns());
+            for change in unsynced.setbacks.into_iter().take(SETBACKS_MAX) {
+                recorded.setbacks.push(Setback { at_ns, node: target.node.name().into(), change });
+            }
             for tear in tearing_faults {
                 let effect = format!("applied to a crash of {}", target.node.name());
                 recorded.faults[tear].effects.push(effect);

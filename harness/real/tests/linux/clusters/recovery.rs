@@ -65,8 +65,8 @@ pub fn a_cluster_that_may_need_an_operator_is_inconclusive() {
 
 pub fn a_node_that_is_not_back_after_15_minutes_is_broken() {
     for (case, reason) in [
-        ("never-ready", "it was still not ready"),
-        ("crash-loop", "kept failing"),
+        ("never-ready", "not ready; the last error in the log of n2 is \\\"ERROR cannot open"),
+        ("crash-loop", "kept failing; the last error in the log of n2 is \\\"fatal: the lock"),
         ("ready-between-crashes", "kept failing"),
     ] {
         let record = replay("lost-node.toml", case, "broken", reason);

@@ -148,6 +148,8 @@ fn full() -> Vec<Record> {
     history.intervals[0].lost = 1;
     history.anomalies[0].values.push(text());
     history.stuck = Some(1);
+    history.last_error =
+        Some(crate::format::history::LastError { node: text(), line: text(), kind: text() });
     history.steps = program_steps();
     let why = WhyLeftOut::NoStep;
     history.left_out.push(LeftOutFault { kind: text(), node: text(), point: Some(text()), why });

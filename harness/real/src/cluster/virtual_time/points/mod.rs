@@ -15,21 +15,19 @@
 //! | `sockets` | names what a node sends and receives |
 //! | `files` | names the files that it changes |
 //! | `dirty` | says where a power loss can tear a write, or keep a name without its data |
-//! | `log_lines` | names the lines that it logs |
 //! | `triggers` | decides which faults start at a point |
 
 mod dirty;
 mod files;
-mod log_lines;
 mod sockets;
 mod triggers;
 
 use aftermath_core::cluster::{CLIENTS, ClusterSpec};
+use aftermath_core::log_lines::LogLines;
 use aftermath_core::points::{Action, FileChange, Peer, Point, Points, Side};
 use aftermath_core::workload::{Recorded, WorkloadPlan};
 use aftermath_lockstep::{Event, Extent, Host, Reaction, Transfer};
 use dirty::DirtyFiles;
-use log_lines::LogLines;
 use sockets::Sockets;
 use std::collections::BTreeMap;
 use std::net::{Ipv4Addr, SocketAddr};

@@ -6,9 +6,9 @@
 //! An `overlap` at the receipt of an input halts the node only until the other input is there too.
 //! Holding the first one up at that step would merely swap the two.
 
-use super::log_lines;
 use aftermath_core::faults::{ClusterEffect, Effect};
 use aftermath_core::hosts::{HostAt, HostFault};
+use aftermath_core::log_lines;
 use aftermath_core::points::{Action, LOG_PREFIX, Message, Point, Side, without_operation};
 use aftermath_core::workload::WorkloadPlan;
 use aftermath_lockstep::{Reaction, Transfer};

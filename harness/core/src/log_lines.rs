@@ -80,7 +80,8 @@ pub fn kind_of(line: &str) -> Option<String> {
     Some(name).filter(|name| !name.is_empty())
 }
 
-fn without_colours(line: &str) -> Cow<'_, str> {
+/// The line without its escape sequences for a terminal.
+pub fn without_colours(line: &str) -> Cow<'_, str> {
     let Some((start, rest)) = line.split_once("\x1b[") else { return Cow::Borrowed(line) };
     let mut plain = start.to_string();
     for part in rest.split("\x1b[") {
@@ -91,7 +92,7 @@ fn without_colours(line: &str) -> Cow<'_, str> {
 }
 
 /// Whether a line is indented, as the frames of a stack trace are. A padded number is not.
-fn is_continuation(line: &str) -> bool {
+pub fn is_continuation(line: &str) -> bool {
     let is_indented = line.starts_with('\t') || line.starts_with("  ");
     is_indented && !line.trim_start().starts_with(|first: char| first.is_ascii_digit())
 }
@@ -120,7 +121,7 @@ fn first_text<'a>(fields: &'a Map<String, Value>, keys: &[&str]) -> Option<&'a s
 
 /// The line without its timestamp and the ids around that. Redis, for one, starts a line with a
 /// letter for its role, which would give one statement several names.
-fn without_header(line: &str) -> &str {
+pub fn without_header(line: &str) -> &str {
     let Some(mut rest) = after_timestamp(line) else { return line };
     loop {
         rest = rest.trim_start_matches([' ', '\t', '"', ']', '|', '-', ':']);

@@ -1,0 +1,95 @@
+//! Adds to a broken run of a cluster what points to its cause: the last error in the log of a node
+//! that has failed, and what a power loss had done to its files.
+//!
+//! Both are read after the verdict, and never change it.
+
+mod error_line;
+
+use aftermath_core::log_lines::kind_of;
+use aftermath_core::workload::{Absence, LongOutage, Recorded, Setback};
+use aftermath_judge::history::shorten;
+use aftermath_record::history::LastError;
+use aftermath_record::record::{Record, Status};
+use aftermath_record::words::seconds;
+use aftermath_scenario::Secrets;
+use error_line::Ending;
+
+/// A record names at most so many setbacks.
+const SETBACKS_MAX: usize = 2;
+
+/// A node that may be at fault.
+struct Suspect<'a> {
+    node: &'a str,
+    ending: Ending,
+    /// Later power losses cannot have caused its failure.
+    failed_by_ns: u64,
+}
+
+pub fn explain(record: &mut Record, run: &Recorded, secrets: &Secrets) {
+    if record.status != Status::Broken {
+        return;
+    }
+    let Some(history) = &mut record.history else { return };
+    let suspects = suspects(run);
+    history.last_error = suspects.iter().find_map(|suspect| last_error(suspect, run, secrets));
+    if let Some(LastError { node, line, .. }) = &history.last_error {
+        let quote = format!("the last error in the log of {node} is \"{line}\"");
+        // The reason for a failed node follows those for the anomalies.
+        match record.reasons.get_mut(history.violations().count()) {
+            Some(reason) if history.application.is_none() => *reason += &format!("; {quote}"),
+            _ => record.reasons.push(quote),
+        }
+    }
+    for Setback { at_ns, node, change } in likeliest_setbacks(run, &suspects) {
+        let at = seconds(*at_ns);
+        record.reasons.push(format!("a possible cause: when {node} lost power at {at}, {change}"));
+    }
+}
+
+/// The nodes that have exited or never recovered. If the cluster is down for good although all of
+/// its nodes are ready, any of them may know why.
+fn suspects(run: &Recorded) -> Vec<Suspect<'_>> {
+    let mut suspects = Vec::new();
+    for end in &run.ended {
+        suspects.push(Suspect { node: &end.host, ending: Ending::Exited, failed_by_ns: end.at });
+    }
+    if let Some(Absence::Permanent(lost)) = &run.absence {
+        for node in lost {
+            let ending = if node.exits.is_some() { Ending::Exited } else { Ending::Running };
+            suspects.push(Suspect { node: &node.name, ending, failed_by_ns: u64::MAX });
+        }
+    }
+    if suspects.is_empty() && run.long_outage == Some(LongOutage::Permanent) {
+        let nodes = if run.not_ready.is_empty() { &run.nodes } else { &run.not_ready };
+        for node in nodes {
+            suspects.push(Suspect { node, ending: Ending::Running, failed_by_ns: u64::MAX });
+        }
+    }
+    suspects
+}
+
+fn last_error(suspect: &Suspect, run: &Recorded, secrets: &Secrets) -> Option<LastError> {
+    let file = format!("{}.log", suspect.node);
+    let (_, log) = run.logs.iter().find(|(name, _)| *name == file)?;
+    // A secret is no longer recognised once its line has been cut.
+    let log = secrets.mask(&String::from_utf8_lossy(log));
+    let line = error_line::last(&log, suspect.ending)?;
+    Some(LastError { node: suspect.node.to_string(), kind: kind_of(&line)?, line: shorten(line) })
+}
+
+/// The setbacks of the suspects, or of all nodes if there is none. Those of a suspect's last power
+/// loss come first, since it has started after the earlier ones.
+fn likeliest_setbacks<'a>(run: &'a Recorded, suspects: &[Suspect]) -> Vec<&'a Setback> {
+    let may_have_caused = |setback: &&Setback| {
+        let is_own = |it: &Suspect| it.node == setback.node && setback.at_ns <= it.failed_by_ns;
+        suspects.is_empty() || suspects.iter().any(is_own)
+    };
+    let mut setbacks: Vec<&Setback> = run.setbacks.iter().filter(may_have_caused).collect();
+    if suspects.is_empty() {
+        setbacks.sort_by_key(|setback| &setback.change);
+    } else {
+        setbacks.sort_by_key(|setback| std::cmp::Reverse(setback.at_ns));
+    }
+    setbacks.truncate(SETBACKS_MAX);
+    setbacks
+}
