@@ -196,9 +196,9 @@ impl Watch {
             return Reaction::GoOn;
         };
         // No power loss touches the folder that all nodes share.
-        let is_at_risk = !name.starts_with("$RUN/");
+        let is_at_risk = !name.general.starts_with("$RUN/");
         let index = self.points.list.len();
-        let Some(point) = self.add(node, now_ns, Action::File(change, name), None) else {
+        let Some(point) = self.add(node, now_ns, Action::File(change, name.general), None) else {
             return Reaction::GoOn;
         };
         if let Some(dirty) = self.dirty.get_mut(node).filter(|_| is_at_risk) {
@@ -207,7 +207,8 @@ impl Watch {
                 self.points.partial_outcomes.insert(index, outcomes);
             }
         }
-        self.triggers.pass_point(node, &point, None)
+        let alias = name.with_random_words.map(|name| Action::File(change, name).to_string());
+        self.triggers.pass_point_with_alias(node, &point, None, alias)
     }
 
     /// One write may have several lines, and each of them is a point.

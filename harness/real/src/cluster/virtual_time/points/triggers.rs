@@ -97,8 +97,20 @@ impl Triggers {
 
     /// Takes a point of a node.
     pub fn pass_point(&mut self, node: usize, point: &Point, socket: Option<Socket>) -> Reaction {
+        self.pass_point_with_alias(node, point, socket, None)
+    }
+
+    /// The same for a point whose step has a further name.
+    pub fn pass_point_with_alias(
+        &mut self,
+        node: usize,
+        point: &Point,
+        socket: Option<Socket>,
+        alias: Option<String>,
+    ) -> Reaction {
         // Most points come while no fault waits, and need no names.
-        let names = LazyCell::new(|| names_of(point, socket));
+        let names =
+            LazyCell::new(|| Vec::from_iter(names_of(point, socket).into_iter().chain(alias)));
         let mut reaction = Reaction::GoOn;
         for (number, trigger) in &mut self.all {
             if !trigger.is_open_to(point) || !names.iter().any(|name| trigger.has_name(name)) {
