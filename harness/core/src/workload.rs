@@ -108,6 +108,8 @@ pub struct Recorded {
     pub computer: Option<Computer>,
     /// A hash of the system calls and packets of a deterministic cluster.
     pub hash: Option<u64>,
+    /// The number of those system calls. It stands for the CPU time of the run, and repeats exactly.
+    pub calls: u64,
     /// The first line that `system.version_from` printed.
     pub version: Option<String>,
     pub nodes: Vec<String>,

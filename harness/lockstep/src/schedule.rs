@@ -67,7 +67,7 @@ impl World {
         let usage = std::mem::take(&mut self.accounts).into_usage(self.time.now);
         self.end_all_processes()?;
         let notes = self.notes.into_sentences();
-        Ok(Ending { hash, refusal: self.refusal, notes, has_succeeded, usage })
+        Ok(Ending { hash, calls: self.calls, refusal: self.refusal, notes, has_succeeded, usage })
     }
 
     fn deliver_due(&mut self) -> io::Result<()> {
@@ -209,6 +209,7 @@ impl World {
     }
 
     pub fn charge(&mut self, call: &Call, result: i64) {
+        self.calls += 1;
         self.time.now += CALL_NS;
         self.process(call.process).cpu_ns += CALL_NS;
         let words = [call.thread.id().into(), call.number, result, self.time.now];

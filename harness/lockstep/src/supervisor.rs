@@ -167,6 +167,8 @@ pub enum Reaction {
 pub struct Ending {
     /// Of all scheduled calls, with their threads, results and times, and of all packets.
     pub hash: u64,
+    /// The number of scheduled calls.
+    pub calls: u64,
     /// The first thing that could not be simulated: "`etcd` on n1 used …".
     pub refusal: Option<String>,
     /// What the reader of the result should know: "`mariadbd` ran as on a kernel without …".

@@ -69,6 +69,8 @@ pub struct World {
     pub schedule: Draw,
     pub randomness: Draw,
     pub hash: TraceHash,
+    /// The number of scheduled calls so far.
+    pub calls: u64,
     pub refusal: Option<String>,
     pub notes: Notes,
     serial: u64,
@@ -116,6 +118,7 @@ impl World {
             schedule: seed.stream("schedule"),
             randomness: seed.stream("randomness"),
             hash: TraceHash::default(),
+            calls: 0,
             refusal: None,
             notes: Notes::default(),
             serial: 0,

@@ -139,7 +139,10 @@ fn shrunk_from_file(
         let told = format!("no smallest scenario: {} is missing or has changed", file.display());
         return Ok((told, true));
     };
-    shrunk(path, record, (&scenario, AnyCase::from(&scenario.services[0])), limits)
+    // A run of an aimed search may repeat the start of another, and then has the seed of that one.
+    let mut record = record.clone();
+    record.run.seed = scenario.seeds.start;
+    shrunk(path, &record, (&scenario, AnyCase::from(&scenario.services[0])), limits)
 }
 
 /// Writes the smallest scenario that is broken like a run. Returns a line about it, and whether the

@@ -5,6 +5,7 @@
 //! starts, or a fault ends.
 
 use aftermath_core::cluster::{CLIENTS, ClusterSpec};
+use aftermath_core::faults::Keeps;
 use aftermath_core::points::{Action, Message, Point};
 use aftermath_core::seed::{Draw, Seed};
 use aftermath_core::workload::{Burst, Recorded};
@@ -14,7 +15,7 @@ use std::collections::BTreeMap;
 
 /// Outside a burst, only so many points of a step count after each edge of an episode. Later ones
 /// would need long windows.
-const NTH_MAX: u64 = 4;
+pub const NTH_MAX: u64 = 4;
 /// Log lines of a node are one moment unless it does something else between them, or waits so long.
 const SAME_MOMENT_NS: Nanos = 5 * MILLISECOND;
 
@@ -41,6 +42,10 @@ pub struct Sighting {
     pub at_ns: Nanos,
     /// Its number among the node's points of this step since that edge.
     pub nth: u64,
+    /// Set if the sighting stands for a power loss with this outcome. Few points of a step may allow
+    /// one, such as the write that crosses a page, so these are sampled by themselves.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub keeps: Option<Keeps>,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -52,7 +57,10 @@ pub enum StepKind {
     LogLine,
 }
 
-/// The points that are kept of one class.
+/// A class, and the outcome of a power loss if the points stand for one.
+type Group = (String, Option<Keeps>);
+
+/// The points that are kept of one group.
 struct Kept {
     /// The one that needs the least time, so that more episodes fit into a run.
     soonest: Sighting,
@@ -89,10 +97,10 @@ pub struct Sample {
 /// before any fault.
 pub fn sample(stretches: &[Stretch], spec: &ClusterSpec, run: &Recorded, seed: Seed) -> Sample {
     let draw = &mut seed.stream("swarm/sightings");
-    let mut kept: BTreeMap<String, Kept> = BTreeMap::new();
+    let mut kept: BTreeMap<Group, Kept> = BTreeMap::new();
     let mut ordinary = Vec::new();
     for sighting in walk(stretches, spec, run) {
-        if sighting.episode == 0 && !kept.contains_key(&sighting.class) {
+        if sighting.episode == 0 && !kept.contains_key(&(sighting.class.clone(), None)) {
             ordinary.push(sighting.class.clone());
         }
         keep(&mut kept, sighting, draw);
@@ -105,10 +113,11 @@ pub fn sample(stretches: &[Stretch], spec: &ClusterSpec, run: &Recorded, seed: S
     Sample { ordinary, steps }
 }
 
-fn keep(kept: &mut BTreeMap<String, Kept>, sighting: Sighting, draw: &mut Draw) {
-    let Some(class) = kept.get_mut(&sighting.class) else {
+fn keep(kept: &mut BTreeMap<Group, Kept>, sighting: Sighting, draw: &mut Draw) {
+    let group = (sighting.class.clone(), sighting.keeps);
+    let Some(class) = kept.get_mut(&group) else {
         let first = Kept { soonest: sighting.clone(), drawn: sighting, count: 1 };
-        kept.insert(first.drawn.class.clone(), first);
+        kept.insert(group, first);
         return;
     };
     let rank = |sighting: &Sighting| (!sighting.is_distinct, sighting.at_ns);
@@ -125,15 +134,16 @@ fn keep(kept: &mut BTreeMap<String, Kept>, sighting: Sighting, draw: &mut Draw) 
 fn walk(stretches: &[Stretch], spec: &ClusterSpec, run: &Recorded) -> Vec<Sighting> {
     let roles: BTreeMap<String, &str> =
         spec.nodes().map(|(node, role)| (node, role.name.as_str())).collect();
-    let mut points: Vec<&Point> = run.points.list.iter().chain(&run.points.log_lines).collect();
-    points.sort_by_key(|point| point.at_ns);
+    let all = run.points.list.iter().chain(&run.points.log_lines);
+    let mut points: Vec<(usize, &Point)> = all.enumerate().collect();
+    points.sort_by_key(|(_, point)| point.at_ns);
 
     let mut stretches = stretches.iter().peekable();
     let mut stretch = stretches.next().expect("the time before the first fault is a stretch");
     let mut counts: BTreeMap<(&str, &Action, Option<&str>), u64> = BTreeMap::new();
     let mut last_lines: BTreeMap<&str, Nanos> = BTreeMap::new();
     let mut sightings = Vec::new();
-    for point in points {
+    for (index, point) in points {
         while let Some(next) = stretches.next_if(|next| next.starts_at_ns() <= point.at_ns) {
             stretch = next;
             counts.clear();
@@ -143,7 +153,11 @@ fn walk(stretches: &[Stretch], spec: &ClusterSpec, run: &Recorded) -> Vec<Sighti
         let kind = kind_of(&point.action);
         let previous_line = match kind {
             StepKind::LogLine => last_lines.insert(node, point.at_ns),
-            _ => last_lines.remove(node).and(None),
+            _ => {
+                // Any other step ends this node's row of log lines.
+                last_lines.remove(node);
+                None
+            }
         };
         let peer = point.peer.as_ref().map(|peer| peer.host.as_str());
         let peer_role = peer.and_then(|peer| roles.get(peer).copied());
@@ -151,11 +165,13 @@ fn walk(stretches: &[Stretch], spec: &ClusterSpec, run: &Recorded) -> Vec<Sighti
         let nth = counts.entry((node, &point.action, peers)).or_default();
         *nth += 1;
         let at_ns = point.at_ns - stretch.episode_start_ns;
-        if *nth > NTH_MAX && !is_in_burst(stretch.bursts, at_ns) {
+        let is_near = *nth <= NTH_MAX || is_in_burst(stretch.bursts, at_ns);
+        let outcomes = run.points.partial_outcomes.get(&index).filter(|_| kind == StepKind::File);
+        if !is_near && outcomes.is_none() {
             continue;
         }
         let sized = size_class(&point.action);
-        sightings.push(Sighting {
+        let sighting = Sighting {
             class: format!("{role}: {}", sized.as_ref().unwrap_or(&point.action).name(peers)),
             has_telling_name: sized.is_none(),
             step: point.action.name(peers),
@@ -168,7 +184,14 @@ fn walk(stretches: &[Stretch], spec: &ClusterSpec, run: &Recorded) -> Vec<Sighti
             from_ns: stretch.from_ns,
             at_ns,
             nth: *nth,
-        });
+            keeps: None,
+        };
+        if is_near {
+            sightings.push(sighting.clone());
+        }
+        for keeps in outcomes.into_iter().flatten() {
+            sightings.push(Sighting { keeps: Some(*keeps), ..sighting.clone() });
+        }
     }
     sightings
 }

@@ -5,16 +5,16 @@
 //! run that was made in an earlier session is planned again, and its sightings are read from its
 //! folder. Each shard of a campaign is a search of its own.
 
-use super::fault_search::{ClusterAimer, Progress, Schedule, Sightings};
+use super::fault_search::{ClusterAimer, PlannedRun, Progress, Schedule, Sightings};
 use super::real_runs::RealRuns;
 use crate::judge::record::{RunId, line_about};
+use crate::judge::signature::Signature;
 use crate::subject::generated::{NO_NODES, with_faults};
 use crate::subject::workload::WorkloadSubject;
 use crate::subject::{Cleared, JudgedRun, Subject};
 use aftermath_core::cluster::ClusterSpec;
 use aftermath_core::hosts::RunError;
 use aftermath_core::workload::OVERLAP_PPM;
-use aftermath_record::record::Status;
 use aftermath_record::words::plural;
 use aftermath_scenario::config::{AnyCase, Scenario, ServiceCase, Swarm};
 use aftermath_scenario::write_faults;
@@ -48,7 +48,7 @@ struct State {
 
 struct Run {
     seed: u64,
-    schedule: Option<Result<Schedule, String>>,
+    planned: Option<Result<PlannedRun, String>>,
     is_over: bool,
     /// It stays `None` if the run was not made, or has no result.
     sightings: Option<Sightings>,
@@ -105,14 +105,14 @@ impl<'a> ClusterSearch<'a> {
             )
             .into());
         }
-        let schedule = self.state().aimer.plan(seed).map_err(|why| format!("{place}: {why}"))?;
-        let case = self.case_with(Ok(&schedule));
+        let planned = self.state().aimer.plan(seed).map_err(|why| format!("{place}: {why}"))?;
+        let case = self.case_with(Ok(&planned.schedule));
         self.subject(&case).preflight(RunId { seed, stratum: None })
     }
 
     /// Adds a run to the search. It must be made with [`ClusterSearch::run`] before any later one.
     pub(super) fn announce(&self, seed: u64) {
-        self.add(Run { seed, schedule: None, is_over: false, sightings: None });
+        self.add(Run { seed, planned: None, is_over: false, sightings: None });
     }
 
     /// Adds a run that an earlier session has made. If its folder is gone, the search learns nothing
@@ -121,7 +121,7 @@ impl<'a> ClusterSearch<'a> {
         let id = RunId { seed, stratum: None };
         let text = real.read(&self.subject(self.case), id, SIGHTINGS);
         let sightings = text.and_then(|text| serde_json::from_str(&text).ok());
-        self.add(Run { seed, schedule: None, is_over: true, sightings });
+        self.add(Run { seed, planned: None, is_over: true, sightings });
     }
 
     /// Makes an announced run, once the runs that it depends on are over. Returns `None` if the
@@ -133,23 +133,26 @@ impl<'a> ClusterSearch<'a> {
         goes_on: &dyn Fn() -> bool,
     ) -> Option<JudgedRun> {
         let mut turn = Turn { search: self, seed, sightings: None };
-        let schedule = self.await_schedule(seed);
+        let planned = self.await_plan(seed);
         if !goes_on() {
             return None;
         }
         let id = RunId { seed, stratum: None };
-        let case = self.case_with(schedule.as_ref());
-        let subject = self.subject(&case).observing_points();
+        let case = self.case_with(planned.as_ref().map(|planned| &planned.schedule));
+        let mut subject = self.subject(&case).observing_points();
+        if let Ok(PlannedRun { schedule, known_signatures, .. }) = &planned {
+            subject = subject.in_search(schedule.replayed_seed, known_signatures);
+        }
         let mut run = real.run_of_search(&subject, id)?;
         if real.folder(&subject, id).is_none() {
             run.record.replay = self.command_up_to(id);
         }
-        if let (Ok(schedule), Ok(recorded)) = (&schedule, &run.result) {
+        if let (Ok(PlannedRun { schedule, .. }), Ok(recorded)) = (&planned, &run.result) {
             let secrets = subject.secrets();
             let is_secret = |name: &str| secrets.mask(name) != name;
-            let is_broken = run.record.status == Status::Broken;
+            let signature = Signature::of(&run.record).map(|signature| signature.to_string());
             let sightings =
-                Sightings::of(schedule, self.spec, recorded, (seed, is_broken), &is_secret);
+                Sightings::of(schedule, self.spec, recorded, (seed, signature), &is_secret);
             let text = serde_json::to_string(&sightings).expect("sightings are plain data");
             real.add_file(&subject, id, SIGHTINGS, &text);
             turn.sightings = Some(sightings);
@@ -196,11 +199,11 @@ impl<'a> ClusterSearch<'a> {
         state.plan_ahead();
     }
 
-    fn await_schedule(&self, seed: u64) -> Result<Schedule, String> {
+    fn await_plan(&self, seed: u64) -> Result<PlannedRun, String> {
         let mut state = self.state();
         loop {
-            if let Some(schedule) = &state.run(seed).schedule {
-                return schedule.clone();
+            if let Some(planned) = &state.run(seed).planned {
+                return planned.clone();
             }
             state = self.has_planned.wait(state).unwrap_or_else(PoisonError::into_inner);
         }
@@ -248,7 +251,7 @@ impl State {
                 self.study_oldest();
             } else {
                 let run = &mut self.runs[self.planned - self.studied];
-                run.schedule = Some(self.aimer.plan(run.seed));
+                run.planned = Some(self.aimer.plan(run.seed));
                 self.planned += 1;
             }
         }
@@ -256,11 +259,10 @@ impl State {
 
     fn study_oldest(&mut self) {
         self.studied += 1;
-        if let Some(Run {
-            seed, schedule: Some(Ok(schedule)), sightings: Some(sightings), ..
-        }) = self.runs.pop_front()
+        if let Some(Run { seed, planned: Some(Ok(planned)), sightings: Some(sightings), .. }) =
+            self.runs.pop_front()
         {
-            self.aimer.study(seed, &schedule, sightings);
+            self.aimer.study(seed, &planned, sightings);
         }
     }
 }

@@ -271,7 +271,7 @@ fn write(
 /// A scenario that has the faults of one run written out.
 fn scenario(directory: &Path, subject: &WorkloadSubject, record: &Record) -> String {
     let mut config = subject.case.config.clone();
-    let seed = record.run.seed;
+    let seed = subject.seed_of(record.run.seed);
     config.faults = settled_service(&config, Seed(seed), record.run.stratum.unwrap_or(0));
     let about = record.reasons.first().map_or("", String::as_str);
     let seeds = seed..seed.saturating_add(1);

@@ -10,6 +10,7 @@ use super::preflight::{located, require_faults};
 use super::{Cleared, JudgedRun, Size, Subject};
 use crate::judge::history::{HistoryRun, record};
 use crate::judge::record::RunId;
+use crate::judge::signature::Signature;
 use crate::plan::{WHOLE, workload_run};
 use aftermath_core::check::Operation;
 use aftermath_core::cluster::TARGET_WAIT_NS;
@@ -19,11 +20,12 @@ use aftermath_core::seed::Seed;
 use aftermath_core::sorting::sort_by_key;
 use aftermath_core::stopped::StopOutcome;
 use aftermath_core::workload::{Recorded, Workload, WorkloadPlan};
-use aftermath_record::record::{Record, Status};
+use aftermath_record::record::Record;
 use aftermath_record::timeline::Timeline;
 use aftermath_scenario::config::{Scenario, ServiceCase};
 use aftermath_scenario::{Heading, Secrets, write_service};
 use aftermath_systems::protocol::Nanos;
+use std::collections::BTreeSet;
 use std::ops::Range;
 
 /// A case that has a workload.
@@ -36,6 +38,10 @@ pub struct WorkloadSubject<'a> {
     lists_points: bool,
     /// Whether its runs list all their points and log lines, and otherwise stay as they are.
     observes_points: bool,
+    /// The seed that its runs have in place of their own.
+    replayed_seed: Option<u64>,
+    /// A broken run with one of these signatures is not made a second time.
+    known_signatures: Option<&'a BTreeSet<String>>,
 }
 
 /// A judged run, with everything that the backend observed.
@@ -85,6 +91,8 @@ impl<'a> WorkloadSubject<'a> {
             workload,
             lists_points: false,
             observes_points: false,
+            replayed_seed: None,
+            known_signatures: None,
         })
     }
 
@@ -102,6 +110,21 @@ impl<'a> WorkloadSubject<'a> {
         WorkloadSubject { observes_points: true, ..self }
     }
 
+    /// The same case for one run of an aimed search, which may start as the run of another seed did.
+    #[must_use]
+    pub(crate) fn in_search(
+        self,
+        replayed_seed: Option<u64>,
+        known_signatures: &'a BTreeSet<String>,
+    ) -> WorkloadSubject<'a> {
+        WorkloadSubject { replayed_seed, known_signatures: Some(known_signatures), ..self }
+    }
+
+    /// The seed from which the run with this seed draws.
+    pub(crate) fn seed_of(&self, seed: u64) -> u64 {
+        self.replayed_seed.unwrap_or(seed)
+    }
+
     /// What the files and errors of its runs must not show.
     pub fn secrets(&self) -> Secrets {
         Secrets::of_case(&self.case.config).unwrap_or_default()
@@ -117,7 +140,8 @@ impl<'a> WorkloadSubject<'a> {
 
     pub fn plan(&self, id: RunId) -> WorkloadPlan {
         let stratum = id.stratum.unwrap_or(0);
-        let mut plan = workload_run(&self.case.config, self.workload, Seed(id.seed), stratum);
+        let mut plan =
+            workload_run(&self.case.config, self.workload, Seed(self.seed_of(id.seed)), stratum);
         plan.follows_steps |= self.lists_points;
         plan.observes_points = self.observes_points;
         plan
@@ -173,7 +197,8 @@ impl<'a> WorkloadSubject<'a> {
         let capabilities = self.capabilities();
         if capabilities.deterministic
             && !capabilities.is_simulated()
-            && run.record.status == Status::Broken
+            && let Some(signature) = Signature::of(&run.record)
+            && self.known_signatures.is_none_or(|known| !known.contains(&signature.to_string()))
             && let (Ok(first), Some(history)) = (&run.result, &mut run.record.history)
         {
             let plan = self.plan(id);

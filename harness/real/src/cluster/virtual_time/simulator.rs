@@ -73,7 +73,7 @@ pub fn run(
     };
     let metering = usage::metering(spec, plan);
     let ending = aftermath_lockstep::run(controller, hosts, plan.seed, Box::new(faults), metering);
-    let Ending { hash, refusal, notes, has_succeeded, usage } = ending.unwrap_or_else(|error| {
+    let Ending { hash, calls, refusal, notes, has_succeeded, usage } = ending.unwrap_or_else(|error| {
         let why = format!(
             "aftermath cannot trace its own children ({error}): it needs Linux 5.11 with seccomp and \
              ptrace, and no debugger around it"
@@ -91,6 +91,7 @@ pub fn run(
         None => response.recorded.hash = Some(hash),
     }
     footprint.map_or(Ok(()), |footprint| footprint.borrow().write())?;
+    response.recorded.calls = calls;
     response.recorded.notes.extend(notes);
     response.recorded.usage = usage::since_load(usage, watch.borrow().origin_ns());
     response.recorded.points = watch.borrow_mut().take_points(plan, &response.recorded);

@@ -8,7 +8,7 @@ mod coverage;
 mod diagram;
 mod preemption;
 
-pub(super) use aimed::cluster::{Aimer as ClusterAimer, Progress, Schedule, Sightings};
+pub(super) use aimed::cluster::{Aimer as ClusterAimer, PlannedRun, Progress, Schedule, Sightings};
 pub use coverage::{Coverage, Tried};
 pub use preemption::PREEMPTION;
 

@@ -16,8 +16,17 @@ pub struct Episode {
     /// Each starts at an instant, at a step within a window, or after the one before it.
     pub faults: Vec<FaultConfig>,
     pub bursts: Vec<Burst>,
-    /// The class of the step at which its last fault is aimed.
-    pub aim: Option<String>,
+    /// What its last fault is aimed at.
+    pub aim: Option<Target>,
+}
+
+/// A step, and what is tried there.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Target {
+    /// The class of the step.
+    pub class: String,
+    /// That class with the kind of fault and its outcome.
+    pub group: String,
 }
 
 /// The earliest and the latest time at which a fault can start.
@@ -114,6 +123,14 @@ impl Episode {
             self.faults.iter().rposition(|fault| matches!(fault.at, FaultAt::Step { .. }));
         let keeps_aim = last_shot.is_some_and(|shot| is_kept.get(shot) == Some(&true));
         Episode { faults, bursts: self.bursts.clone(), aim: self.aim.clone().filter(|_| keeps_aim) }
+    }
+
+    /// Removes the last faults as long as they cannot have started by a time. All others keep their
+    /// positions, by which they draw their random numbers.
+    pub fn cut_after(&mut self, at_ns: Nanos) {
+        let kept = self.starts().iter().rposition(|start| start.earliest_ns <= at_ns);
+        self.faults.truncate(kept.map_or(0, |last| last + 1));
+        self.bursts.retain(|burst| burst.at_ns <= at_ns);
     }
 
     /// The faults and bursts that can have started by a time.

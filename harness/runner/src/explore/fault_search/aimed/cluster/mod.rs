@@ -8,18 +8,22 @@
 //!
 //! | step | file |
 //! |---|---|
+//! | choose the style of a run, so that each style gets its share of the CPU time | `styles` |
 //! | choose the kinds of fault of a run, after runs have broken | `suspects` |
-//! | draw the episodes of the first runs, and of every second one later | `random` |
+//! | draw random episodes, or the few long faults of a blind swarm | `random` |
 //! | list the steps and kinds of log line that each episode of a run has shown | `sightings` |
 //! | rate the faults that could start at each, and add one to its episode | `shots` |
 //! | let faults wait for steps beside random episodes | `traps` |
+//! | repeat a run up to a step that no fault has met | `replays` |
 //! | put episodes in a row, within the limits of the swarm | `schedule` |
 
 mod episode;
 mod random;
+mod replays;
 mod schedule;
 mod shots;
 mod sightings;
+mod styles;
 mod suspects;
 #[cfg(test)]
 mod tests;
@@ -36,27 +40,32 @@ use aftermath_scenario::config::Swarm;
 use aftermath_systems::protocol::Nanos;
 use episode::{DEPTH_MAX, Episode};
 use random::Tempo;
-use sightings::{Sighting, StepKind};
+use replays::{PastRun, Replay};
+use sightings::{NTH_MAX, Sighting, StepKind};
 use std::collections::{BTreeSet, VecDeque};
 use std::mem;
 use std::sync::Arc;
+use styles::{Accounts, Style};
 use suspects::Suspects;
 use traps::Trap;
 
 /// The aims of consecutive episodes. One without candidates is skipped.
-const CYCLE: [Aim; 9] = {
+const CYCLE: [Aim; 10] = {
     use Aim::*;
-    [Ordinary, File, LogLine, Novelty, File, LogLine, Ordinary, Message, Novelty]
+    [Outcome, Ordinary, File, LogLine, Novelty, File, LogLine, Ordinary, Message, Novelty]
 };
 /// The aims of consecutive traps.
-const TRAP_CYCLE: [Aim; 6] = {
+const TRAP_CYCLE: [Aim; 7] = {
     use Aim::*;
-    [File, LogLine, Ordinary, File, LogLine, Message]
+    [Outcome, File, LogLine, Ordinary, File, LogLine, Message]
 };
-/// One of so many runs has random episodes and traps, instead of aimed episodes.
-const WITH_TRAPS: u64 = 2;
-/// One of so many runs has only a few kinds of fault, for bugs that no aim expects.
-const NARROW: u64 = 4;
+/// The aims of consecutive replays.
+const REPLAY_CYCLE: [Aim; 6] = {
+    use Aim::*;
+    [Outcome, File, File, LogLine, File, Ordinary]
+};
+/// One of so many runs with traps has only a few kinds of fault, for bugs that no aim expects.
+const NARROW: u64 = 2;
 /// An episode gets one variation for each new step that it has shown, but at most so many.
 const VARIATIONS_MAX: u64 = 6;
 /// The time between episodes follows so many of the latest recoveries.
@@ -78,6 +87,8 @@ enum Aim {
     LogLine,
     /// A message that only follows a fault.
     Message,
+    /// A change of a file after which a power loss can keep a part of what is unsynced.
+    Outcome,
     /// A variation of an episode that has shown something new.
     Novelty,
 }
@@ -86,6 +97,15 @@ enum Aim {
 enum Candidate {
     Shot { base: Arc<Episode>, sighting: Arc<Sighting>, kind: &'static FaultEntry },
     Variation(Arc<Episode>),
+}
+
+/// One run of a search.
+#[derive(Clone, Debug)]
+pub struct PlannedRun {
+    pub schedule: Schedule,
+    style: Style,
+    /// The signatures of earlier broken runs. Another run with one of them need not be repeated.
+    pub known_signatures: BTreeSet<String>,
 }
 
 /// How far a search has got.
@@ -104,17 +124,22 @@ pub struct Progress {
 
 /// What the search has learnt from its runs.
 pub struct Aimer {
-    swarm: Swarm,
-    spec: ClusterSpec,
+    swarm: Arc<Swarm>,
+    spec: Arc<ClusterSpec>,
     queues: Queues<Aim, Candidate>,
     traps: Queues<Aim, Trap>,
+    replays: Queues<Aim, Replay>,
+    accounts: Accounts,
     suspects: Suspects,
+    signatures: BTreeSet<String>,
     /// The aimed episodes that did not fit into the last run. Each fits into an empty one.
     waiting: VecDeque<Episode>,
     /// The classes of the steps that came before the first fault of a run.
     ordinary: BTreeSet<String>,
     seen: BTreeSet<String>,
     hit: BTreeSet<String>,
+    /// The groups of aimed faults of which one has started.
+    started_groups: BTreeSet<String>,
     /// How long the cluster took to serve all clients again after the latest episodes.
     recoveries_ns: VecDeque<Nanos>,
     planned: u64,
@@ -124,15 +149,19 @@ pub struct Aimer {
 impl Aimer {
     pub fn new(swarm: &Swarm, spec: &ClusterSpec) -> Aimer {
         Aimer {
-            swarm: swarm.clone(),
-            spec: spec.clone(),
+            swarm: Arc::new(swarm.clone()),
+            spec: Arc::new(spec.clone()),
             queues: Queues::new(&[], &CYCLE),
             traps: Queues::new(&[], &TRAP_CYCLE),
+            replays: Queues::new(&[], &REPLAY_CYCLE),
+            accounts: Accounts::default(),
             suspects: Suspects::default(),
+            signatures: BTreeSet::new(),
             waiting: VecDeque::new(),
             ordinary: BTreeSet::new(),
             seen: BTreeSet::new(),
             hit: BTreeSet::new(),
+            started_groups: BTreeSet::new(),
             recoveries_ns: VecDeque::new(),
             planned: 0,
             progress: Progress::default(),
@@ -151,58 +180,130 @@ impl Aimer {
     ///
     /// # Errors
     /// If one of the swarm's `targets` matches nothing.
-    pub fn plan(&mut self, seed: u64) -> Result<Schedule, String> {
+    pub fn plan(&mut self, seed: u64) -> Result<PlannedRun, String> {
         let draw = &mut Seed(seed).stream("swarm/aimed");
+        let (swarm, spec) = (Arc::clone(&self.swarm), Arc::clone(&self.spec));
+        let tempo = &mut Tempo::draw(&swarm, &spec, draw)?;
+        tempo.keep_only(|kind| self.suspects.is_kept(kind, draw));
         self.planned += 1;
-        let is_random = self.planned.is_multiple_of(WITH_TRAPS);
+        if self.planned == 1 {
+            let actions = tempo.each_action(draw).into_iter();
+            self.waiting.extend(actions.filter(|alone| fits(alone, tempo)));
+        }
+        let style = self.accounts.next();
+        let schedule = match style {
+            Style::Episodes => self.with_episodes(Schedule::new(&swarm), tempo, draw),
+            Style::Traps => self.with_traps(tempo, draw),
+            Style::Blind => blind(tempo, draw).unwrap_or_else(|| self.with_traps(tempo, draw)),
+            Style::Replay => match self.replay(tempo, draw) {
+                Some(start) => self.with_episodes(start, tempo, draw),
+                None => self.with_traps(tempo, draw),
+            },
+        };
+        Ok(PlannedRun { schedule, style, known_signatures: self.signatures.clone() })
+    }
+
+    /// Fills the rest of a schedule with aimed episodes, and with random ones if none is left.
+    fn with_episodes(
+        &mut self,
+        mut schedule: Schedule,
+        tempo: &Tempo,
+        draw: &mut Draw,
+    ) -> Schedule {
         let recovery_ns = self.usual_recovery_ns();
-        let Aimer { swarm, spec, queues, traps, suspects, waiting, planned, .. } = self;
-        let mut tempo = Tempo::draw(swarm, spec, draw)?;
-        tempo.keep_only(|kind| suspects.is_kept(kind, draw));
-        if planned.is_multiple_of(NARROW) {
-            tempo.narrow(draw);
-        }
-        if *planned == 1 {
-            waiting.extend(tempo.each_action(draw).into_iter().filter(|alone| fits(alone, &tempo)));
-        }
-        let mut due = if is_random { VecDeque::new() } else { mem::take(waiting) };
+        let mut due = mem::take(&mut self.waiting);
         due.retain(|episode| tempo.allows(&episode.faults));
-        let has_traps = is_random && traps.aims().next().is_some();
-        let mut schedule =
-            if has_traps { Schedule::with_room_for_traps(swarm) } else { Schedule::new(swarm) };
         let mut rejections = 0;
-        while rejections < REJECTIONS_MAX && schedule.has_room(swarm) {
+        while rejections < REJECTIONS_MAX && schedule.has_room(tempo.swarm) {
             let mut aimed = due.pop_front();
-            if aimed.is_none() && !is_random && waiting.len() < WAITING_MAX {
-                aimed = queues.next(draw, |_, candidate, draw| build(&candidate, &tempo, draw));
+            if aimed.is_none() && self.waiting.len() < WAITING_MAX {
+                aimed = self.queues.next(draw, |_, candidate, draw| {
+                    build(&candidate, tempo, &self.suspects, draw)
+                });
             }
             let is_aimed = aimed.is_some();
             let episode = aimed.unwrap_or_else(|| tempo.episode(draw));
-            if schedule.append(&episode, swarm, spec) {
+            if schedule.append(&episode, tempo.swarm, tempo.spec) {
                 schedule.wait(pause_ns(recovery_ns, is_aimed, draw));
             } else if is_aimed {
-                waiting.push_back(episode);
+                self.waiting.push_back(episode);
             } else {
                 rejections += 1;
             }
         }
-        waiting.extend(due);
-        if is_random && let Some(absence) = tempo.absence(draw) {
+        self.waiting.extend(due);
+        schedule
+    }
+
+    /// A schedule of random episodes, with traps beside them once steps are known.
+    fn with_traps(&mut self, tempo: &mut Tempo, draw: &mut Draw) -> Schedule {
+        if draw.below(NARROW) == 0 {
+            tempo.narrow(draw);
+        }
+        let Tempo { swarm, spec, .. } = *tempo;
+        let recovery_ns = self.usual_recovery_ns();
+        let has_traps = self.traps.aims().next().is_some();
+        let mut schedule =
+            if has_traps { Schedule::with_room_for_traps(swarm) } else { Schedule::new(swarm) };
+        let mut rejections = 0;
+        while rejections < REJECTIONS_MAX && schedule.has_room(swarm) {
+            if schedule.append(&tempo.episode(draw), swarm, spec) {
+                schedule.wait(pause_ns(recovery_ns, false, draw));
+            } else {
+                rejections += 1;
+            }
+        }
+        if let Some(absence) = tempo.absence(draw) {
             schedule.overlay(absence, swarm, spec);
         }
-        if has_traps {
-            set_traps(traps, &mut schedule, &tempo, draw);
+        let mut rejections = 0;
+        while rejections < REJECTIONS_MAX && schedule.has_room_for_overlay(swarm) {
+            let Some(trap) = self.traps.next(draw, |_, trap, _| Some(trap)) else { break };
+            let group = shots::target(&trap.sighting, trap.kind).group;
+            if !self.suspects.is_kept(&group, draw) || !trap.set(&mut schedule, tempo, draw) {
+                rejections += 1;
+            }
         }
-        Ok(schedule)
+        schedule
+    }
+
+    /// The start of an earlier run with a fault at a step where none of its kind has started yet.
+    fn replay(&mut self, tempo: &Tempo, draw: &mut Draw) -> Option<Schedule> {
+        let Aimer { replays, started_groups, suspects, .. } = self;
+        let mut build = |aim: Aim, replay: Replay, draw: &mut Draw| {
+            let group = shots::target(&replay.sighting, replay.kind).group;
+            // A fault at another point of the step may have found nothing to tear.
+            let is_open = aim == Aim::Outcome || !started_groups.contains(&group);
+            if !is_open || !suspects.is_kept(&group, draw) {
+                return None;
+            }
+            replay.schedule(tempo, draw)
+        };
+        let mut schedule = (0..REJECTIONS_MAX).find_map(|_| replays.next(draw, &mut build))?;
+        schedule.wait(pause_ns(self.usual_recovery_ns(), true, draw));
+        Some(schedule)
     }
 
     /// Queues what could be tried after the episodes of a run.
-    pub fn study(&mut self, seed: u64, schedule: &Schedule, run: Sightings) {
+    pub fn study(&mut self, seed: u64, planned: &PlannedRun, run: Sightings) {
         let draw = &mut Seed(seed).stream("swarm/study");
+        let schedule = &planned.schedule;
+        self.accounts.charge(planned.style, run.calls);
+        self.signatures.extend(run.signature);
         let injected = schedule.as_injected(&run.started);
-        self.suspects.count(injected.iter().flat_map(|episode| &episode.faults), run.is_broken);
-        self.hit.extend(injected.into_iter().filter_map(|episode| episode.aim));
-        let bases = schedule.joined(&run.met_a_recovery).as_injected(&run.started);
+        self.suspects.count(&injected, run.is_broken);
+        for target in injected.into_iter().filter_map(|episode| episode.aim) {
+            self.hit.insert(target.class);
+            self.started_groups.insert(target.group);
+        }
+        let joined = schedule.joined(&run.met_a_recovery);
+        let bases = joined.as_injected(&run.started);
+        let past = Arc::new(PastRun {
+            seed: schedule.replayed_seed.unwrap_or(seed),
+            schedule: schedule.clone(),
+            started_ns: run.started_ns,
+            episode_starts_ns: joined.episodes.iter().map(|(start_ns, _)| *start_ns).collect(),
+        });
         self.ordinary.extend(run.ordinary);
         self.recoveries_ns.extend(run.recoveries_ns);
         let surplus = self.recoveries_ns.len().saturating_sub(RECOVERIES_KEPT);
@@ -216,11 +317,8 @@ impl Aimer {
             if self.seen.insert(sighting.class.clone()) && sighting.has_telling_name {
                 news[sighting.episode] += 1;
             }
-            if !run.is_broken
-                && sighting.is_distinct
-                && base.until(sighting.at_ns).depth() < DEPTH_MAX
-            {
-                self.offer_shots(base, Arc::new(sighting), draw);
+            if !run.is_broken && sighting.is_distinct {
+                self.offer_shots(base, &past, Arc::new(sighting), draw);
             }
         }
         for (number, (base, new)) in bases.iter().zip(&news).enumerate() {
@@ -242,18 +340,41 @@ impl Aimer {
         progress.runs_without_news = if has_news { 0 } else { progress.runs_without_news + 1 };
     }
 
-    fn offer_shots(&mut self, base: &Arc<Episode>, sighting: Arc<Sighting>, draw: &mut Draw) {
+    fn offer_shots(
+        &mut self,
+        base: &Arc<Episode>,
+        past: &Arc<PastRun>,
+        sighting: Arc<Sighting>,
+        draw: &mut Draw,
+    ) {
         let aim = match sighting.kind {
+            _ if sighting.keeps.is_some() => Aim::Outcome,
             _ if self.ordinary.contains(&sighting.class) => Aim::Ordinary,
             StepKind::File => Aim::File,
             StepKind::LogLine => Aim::LogLine,
             StepKind::Send | StepKind::Answer | StepKind::Receipt => Aim::Message,
         };
+        // Only a replay finds the one write in a hundred that crosses a page.
+        let needs_replay = sighting.keeps.is_some() && sighting.nth > NTH_MAX;
+        let is_shallow = base.until(sighting.at_ns).depth() < DEPTH_MAX;
         for (kind, weight) in shots::rate(&sighting, &self.swarm) {
-            let group = format!("{} {}", kind.name, sighting.class);
-            let candidate =
-                Candidate::Shot { base: Arc::clone(base), sighting: Arc::clone(&sighting), kind };
-            self.queues.offer(aim, group.clone(), weight, candidate, draw);
+            let group = shots::target(&sighting, kind).group;
+            if REPLAY_CYCLE.contains(&aim) {
+                let replay =
+                    Replay { run: Arc::clone(past), sighting: Arc::clone(&sighting), kind };
+                self.replays.offer(aim, group.clone(), weight, replay, draw);
+            }
+            if needs_replay {
+                continue;
+            }
+            if is_shallow {
+                let shot = Candidate::Shot {
+                    base: Arc::clone(base),
+                    sighting: Arc::clone(&sighting),
+                    kind,
+                };
+                self.queues.offer(aim, group.clone(), weight, shot, draw);
+            }
             // A size that a message has had only once will hardly come again by chance.
             if sighting.has_telling_name || sighting.nth > 1 {
                 let trap = Trap { sighting: Arc::clone(&sighting), kind };
@@ -273,29 +394,28 @@ impl Aimer {
     }
 }
 
-/// The episode of a candidate. It is `None` if this run does without one of its kinds, or if it
-/// exceeds a limit of the swarm even in a run of its own.
-fn build(candidate: &Candidate, tempo: &Tempo, draw: &mut Draw) -> Option<Episode> {
+/// The episode of a candidate. It is `None` if this run does without it, or if it exceeds a limit of
+/// the swarm even in a run of its own.
+fn build(
+    candidate: &Candidate,
+    tempo: &Tempo,
+    suspects: &Suspects,
+    draw: &mut Draw,
+) -> Option<Episode> {
     let episode = match candidate {
         Candidate::Shot { base, sighting, kind } => shots::add(base, sighting, kind, tempo, draw)?,
         Candidate::Variation(base) => tempo.variation(base, draw),
     };
-    (tempo.allows(&episode.faults) && fits(&episode, tempo)).then_some(episode)
+    let is_kept = episode.aim.as_ref().is_none_or(|aim| suspects.is_kept(&aim.group, draw));
+    (is_kept && tempo.allows(&episode.faults) && fits(&episode, tempo)).then_some(episode)
 }
 
-fn set_traps(
-    traps: &mut Queues<Aim, Trap>,
-    schedule: &mut Schedule,
-    tempo: &Tempo,
-    draw: &mut Draw,
-) {
-    let mut rejections = 0;
-    while rejections < REJECTIONS_MAX && schedule.has_room_for_overlay(tempo.swarm) {
-        let Some(trap) = traps.next(draw, |_, trap, _| Some(trap)) else { return };
-        if !trap.set(schedule, tempo, draw) {
-            rejections += 1;
-        }
-    }
+/// A schedule of a few long faults; `None` if this run has no kind of fault for one.
+fn blind(tempo: &Tempo, draw: &mut Draw) -> Option<Schedule> {
+    let mut schedule = Schedule::new(tempo.swarm);
+    let mut tries = 0..REJECTIONS_MAX;
+    let fits = tries.any(|_| schedule.append(&tempo.long_faults(draw), tempo.swarm, tempo.spec));
+    fits.then_some(schedule)
 }
 
 fn fits(episode: &Episode, tempo: &Tempo) -> bool {

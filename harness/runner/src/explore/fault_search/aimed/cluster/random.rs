@@ -1,16 +1,16 @@
-//! Draws faults at random: whole episodes, further faults for an episode, the absence of a node, and
-//! the lengths of aimed faults.
+//! Draws faults at random: whole episodes, further faults for an episode, the absence of a node, a
+//! few long faults, and the lengths of aimed faults.
 //!
 //! The search does not know whether an election of the cluster takes 100 ms or 10 s. So each run
 //! draws a tempo, and the episodes that were long enough to show something are the ones that go on.
 
 use super::episode::{AT_ONCE, Episode};
-use crate::plan::swarm::cluster::Cluster;
+use crate::plan::swarm::cluster::{self, Cluster};
 use crate::plan::swarm::hosts::host;
-use crate::plan::swarm::{FaultSpace, part};
+use crate::plan::swarm::{FaultSpace, instant, part};
 use aftermath_core::cluster::{Action, ClusterSpec, RANDOM};
-use aftermath_core::faults::{ClusterEffect, Effect, FaultEntry, FaultSettings};
-use aftermath_core::seed::Draw;
+use aftermath_core::faults::{ClusterEffect, Effect, FaultEntry, FaultSettings, Keeps};
+use aftermath_core::seed::{Draw, Seed};
 use aftermath_core::workload::Burst;
 use aftermath_scenario::config::{FaultAt, FaultConfig, FaultPlace, Swarm};
 use aftermath_scenario::values::Time;
@@ -42,6 +42,9 @@ const WITH_ABSENCE: u64 = 2;
 const ABSENCES: [&str; 3] = ["process-crash", "process-stop", "pause"];
 /// One of so many further faults hits the nodes of an earlier one.
 const SAME_PLACE: u64 = 3;
+
+/// The most faults of a run with long faults.
+const LONG_FAULTS_MAX: u32 = 12;
 
 /// What the faults of one run are drawn from.
 pub struct Tempo<'a> {
@@ -147,6 +150,29 @@ impl<'a> Tempo<'a> {
         Some(Episode { faults: vec![fault], ..Episode::default() })
     }
 
+    /// Draws what the blind swarm would: a few faults of 1 to 16 s, as one episode for the whole run.
+    /// It is empty if the run has no kind of fault that such a swarm draws.
+    pub fn long_faults(&self, draw: &mut Draw) -> Episode {
+        let is_blind = |kind: &&FaultEntry| {
+            let effect = (kind.default)().effect();
+            !effect.needs_virtual_time() && effect != Effect::Command
+        };
+        let mut swarm = Swarm { most: self.swarm.most.min(LONG_FAULTS_MAX), ..self.swarm.clone() };
+        if let Some(names) = &mut swarm.kinds {
+            names.retain(|name| {
+                self.kinds.iter().copied().filter(is_blind).any(|it| it.name == name.0)
+            });
+        }
+        let own_draw = Seed(draw.below(u64::MAX)).stream("swarm");
+        let mut faults = cluster::draw(&swarm, self.spec, own_draw).unwrap_or_default();
+        for fault in &mut faults {
+            fault.at = FaultAt::Instant(Time(instant(fault) - swarm.span().start));
+            fault.is_optional = true;
+            fault.settings.set_keeps(any_outcome(draw));
+        }
+        Episode { faults, ..Episode::default() }
+    }
+
     /// An episode with one or two further faults.
     pub fn variation(&self, base: &Episode, draw: &mut Draw) -> Episode {
         let mut episode = base.clone();
@@ -209,7 +235,8 @@ impl<'a> Tempo<'a> {
         at: FaultAt,
         draw: &mut Draw,
     ) -> Option<FaultConfig> {
-        let settings = self.cluster.supported((kind.draw)(draw));
+        let mut settings = self.cluster.supported((kind.draw)(draw));
+        settings.set_keeps(any_outcome(draw));
         let for_ns = match settings.effect() {
             Effect::Command => return self.action(pick(draw, &self.spec.actions)?, at, draw),
             Effect::Cluster(ClusterEffect::LoseReply) => None,
@@ -269,6 +296,12 @@ fn weight(kind: &FaultEntry, spec: &ClusterSpec) -> usize {
         _ if kind.name == "partition" => 3,
         _ => 1,
     }
+}
+
+/// Draws the outcome of a power loss. It is written out, so that it does not depend on the position of
+/// the fault, which replays and shrinking change.
+fn any_outcome(draw: &mut Draw) -> Keeps {
+    Keeps::in_turn(draw.below(u64::MAX))
 }
 
 fn pick<'a, T>(draw: &mut Draw, all: &'a [T]) -> Option<&'a T> {

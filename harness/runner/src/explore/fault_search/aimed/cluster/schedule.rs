@@ -10,8 +10,14 @@ use aftermath_scenario::values::Time;
 use aftermath_systems::claim::FaultKind;
 use aftermath_systems::protocol::{MILLISECOND, Nanos};
 
+/// A run prepares each timed fault a little before it is due. So a fault can change what happens
+/// earlier, but not earlier than this.
+const PREPARATION_NS: Nanos = 200 * MILLISECOND;
+
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Schedule {
+    /// The seed of the earlier run whose start it repeats, if it does.
+    pub replayed_seed: Option<u64>,
     /// The episodes with their starts. The first is the time before any fault, and is empty.
     pub(super) episodes: Vec<(Nanos, Episode)>,
     /// Traps and absences, which last while the episodes go on. They have the times of the run.
@@ -25,6 +31,7 @@ pub struct Schedule {
 impl Schedule {
     pub(super) fn new(swarm: &Swarm) -> Schedule {
         Schedule {
+            replayed_seed: None,
             episodes: vec![(0, Episode::default())],
             overlays: Vec::new(),
             free_from_ns: swarm.span().start,
@@ -77,10 +84,21 @@ impl Schedule {
     }
 
     /// Adds faults with the times of the run, and says whether the limits of the swarm allow that.
-    pub(super) fn overlay(&mut self, overlay: Episode, swarm: &Swarm, spec: &ClusterSpec) -> bool {
+    pub(super) fn overlay(
+        &mut self,
+        mut overlay: Episode,
+        swarm: &Swarm,
+        spec: &ClusterSpec,
+    ) -> bool {
         let is_in_time = overlay.starts().iter().all(|start| start.latest_ns < swarm.span().end);
         if !is_in_time || self.fault_count() + overlay.faults.len() > swarm.most as usize {
             return false;
+        }
+        // A replay moves the overlays to other positions, and they must draw the same there.
+        let earlier = self.overlays.iter().flat_map(|earlier| &earlier.faults);
+        let first = earlier.filter_map(|fault| fault.draws).max().map_or(0, |last| last + 1);
+        for (fault, draws) in overlay.faults.iter_mut().zip(first..) {
+            fault.draws = Some(draws);
         }
         self.overlays.push(overlay);
         if self.has_too_many_down(swarm, spec) {
@@ -88,6 +106,44 @@ impl Schedule {
             return false;
         }
         true
+    }
+
+    /// The part of the schedule that a run with the same seed needs to be the same until a time.
+    /// `started_ns` has an entry for each fault.
+    pub(super) fn prefix(
+        &self,
+        at_ns: Nanos,
+        started_ns: &[Option<Nanos>],
+        swarm: &Swarm,
+    ) -> Schedule {
+        let until_ns = at_ns + PREPARATION_NS;
+        let mut prefix = Schedule { episodes: self.episodes.clone(), ..Schedule::new(swarm) };
+        prefix.episodes.retain(|(start_ns, _)| *start_ns <= until_ns);
+        if let Some((start_ns, last)) = prefix.episodes.last_mut() {
+            last.cut_after(until_ns - *start_ns);
+            prefix.free_from_ns = prefix.free_from_ns.max(*start_ns + last.length_ns());
+        }
+        let mut first: usize = self.episodes.iter().map(|(_, episode)| episode.faults.len()).sum();
+        for overlay in &self.overlays {
+            let started_ns = started_ns.get(first).copied().flatten();
+            first += overlay.faults.len();
+            let mut overlay = overlay.clone();
+            match (&mut overlay.faults[0].at, started_ns) {
+                (FaultAt::Instant(at), _) if at.ns() <= until_ns => {}
+                (FaultAt::Step { during: Some([_, end]), .. }, Some(ns)) if ns <= at_ns => {
+                    // A trap that has sprung need not wait longer, and so leaves room for others.
+                    *end = Time(end.ns().min((ns + 1).next_multiple_of(MILLISECOND)));
+                }
+                _ => continue,
+            }
+            prefix.overlays.push(overlay);
+        }
+        prefix
+    }
+
+    /// Lets no further episode start before a time.
+    pub(super) fn occupy_until(&mut self, at_ns: Nanos) {
+        self.free_from_ns = self.free_from_ns.max(at_ns);
     }
 
     /// The times at which a timed fault or a burst begins or ends, while faults may start.

@@ -1,12 +1,12 @@
 //! Rates the kinds of fault for a step, and aims a fault at that step: after the episode that led to
-//! it, or as a trap.
+//! it, in a replay of its run, or as a trap.
 
-use super::episode::Episode;
+use super::episode::{Episode, Target};
 use super::random::{Tempo, between};
 use super::sightings::{Sighting, StepKind};
 use crate::plan::swarm::hosts::{end, host};
 use aftermath_core::cluster::{OTHERS, STEP_NODE, STEP_PEER};
-use aftermath_core::faults::{ClusterEffect, Effect, FaultEntry};
+use aftermath_core::faults::{ClusterEffect, Effect, FaultEntry, Keeps};
 use aftermath_core::seed::Draw;
 use aftermath_core::workload::Burst;
 use aftermath_scenario::config::{FaultAt, FaultConfig, FaultPlace, PointNodes, Swarm};
@@ -39,6 +39,9 @@ pub fn rate(sighting: &Sighting, swarm: &Swarm) -> Vec<(&'static FaultEntry, u64
 
 fn weight(kind: &FaultEntry, sighting: &Sighting) -> u64 {
     use StepKind::{Answer, File, LogLine, Receipt, Send};
+    if let Some(keeps) = sighting.keeps {
+        return if kind.name == "power-loss" { weight_of_outcome(keeps, sighting) } else { 0 };
+    }
     match (kind.name, sighting.kind) {
         // A reply is a promise, and a change of a file may be half of one.
         ("power-loss", Answer) => 8,
@@ -57,6 +60,21 @@ fn weight(kind: &FaultEntry, sighting: &Sighting) -> u64 {
     }
 }
 
+fn weight_of_outcome(keeps: Keeps, sighting: &Sighting) -> u64 {
+    match keeps {
+        // A rename says that a file is complete, so a recovery trusts it.
+        Keeps::Names if sighting.step.starts_with("rename ") => 16,
+        Keeps::Torn => 4,
+        Keeps::Names | Keeps::Pages | Keeps::Synced | Keeps::Everything => 1,
+    }
+}
+
+/// What a kind of fault at a step tries.
+pub fn target(sighting: &Sighting, kind: &FaultEntry) -> Target {
+    let group = format!("{} {:?} {}", kind.name, sighting.keeps, sighting.class);
+    Target { class: sighting.class.clone(), group }
+}
+
 /// The part of an episode that led to a step, with a fault at that step. It is `None` if the kind has
 /// no target there.
 pub fn add(
@@ -72,7 +90,7 @@ pub fn add(
         episode.bursts.extend(burst_around(sighting, tempo, draw));
     }
     episode.faults.extend(faults);
-    episode.aim = Some(sighting.class.clone());
+    episode.aim = Some(target(sighting, kind));
     Some(episode)
 }
 
@@ -96,7 +114,34 @@ pub fn trap(
         during: Some([Time(from_ns), Time(until_ns)]),
     };
     let faults = faults_at(at, sighting, kind, tempo, draw)?;
-    Some(Episode { faults, bursts: Vec::new(), aim: Some(sighting.class.clone()) })
+    Some(Episode { faults, bursts: Vec::new(), aim: Some(target(sighting, kind)) })
+}
+
+/// A fault at the very point of a sighting, for a replay of the run in which its episode started at
+/// `episode_start_ns`. It is `None` if the kind has no target there.
+pub fn at_same_point(
+    episode_start_ns: Nanos,
+    sighting: &Sighting,
+    kind: &FaultEntry,
+    tempo: &Tempo,
+    draw: &mut Draw,
+) -> Option<Episode> {
+    let span = tempo.swarm.span();
+    let from_ns = episode_start_ns + sighting.from_ns;
+    let at_ns = episode_start_ns + sighting.at_ns;
+    // The first fault at a step shifts a run a little, so the replay of a run without any is not exact.
+    let until_ns = (at_ns + slack_ns(tempo.swarm)).min(span.end - 1) / MILLISECOND * MILLISECOND;
+    if from_ns < span.start || until_ns <= at_ns {
+        return None;
+    }
+    let at = FaultAt::Step {
+        step: sighting.step.clone(),
+        node: PointNodes(vec![end(&sighting.node)]),
+        nth: Some(sighting.nth),
+        during: Some([Time(from_ns), Time(until_ns)]),
+    };
+    let faults = faults_at(at, sighting, kind, tempo, draw)?;
+    Some(Episode { faults, bursts: Vec::new(), aim: Some(target(sighting, kind)) })
 }
 
 /// A fault at a step, and the faults that follow it at once.
@@ -112,6 +157,12 @@ fn faults_at(
     if fault.settings.effect() == Effect::Command && !is_on_named_node(&fault, tempo) {
         // No fault at a step can wait for the leader probes.
         return None;
+    }
+    match sighting.keeps {
+        Some(keeps) => fault.settings.set_keeps(keeps),
+        // A promise is broken most surely if nothing unsynced survives.
+        None if sighting.kind != StepKind::File => fault.settings.set_keeps(Keeps::Synced),
+        None => {}
     }
     // The step makes the fault dangerous, not its length, so the shorter of two lengths will do.
     fault.for_ns = fault.for_ns.map(|for_ns| for_ns.min(tempo.length_ns(draw)));
@@ -140,8 +191,7 @@ fn burst_around(sighting: &Sighting, tempo: &Tempo, draw: &mut Draw) -> Option<B
 fn trigger(sighting: &Sighting, swarm: &Swarm) -> FaultAt {
     let Sighting { from_ns, at_ns, .. } = *sighting;
     let span = swarm.span();
-    let slack_ns = SLACK_MIN_NS.max((span.end - span.start) / SLACK);
-    let until_ns = (at_ns + (at_ns - from_ns) / 2 + slack_ns).next_multiple_of(MILLISECOND);
+    let until_ns = (at_ns + (at_ns - from_ns) / 2 + slack_ns(swarm)).next_multiple_of(MILLISECOND);
     let latest_ns = (span.end - span.start).saturating_sub(MILLISECOND);
     // Other nodes of the role may be none of the swarm's targets.
     let nodes = if swarm.targets.is_some() { &sighting.node } else { &sighting.role };
@@ -151,6 +201,11 @@ fn trigger(sighting: &Sighting, swarm: &Swarm) -> FaultAt {
         nth: Some(sighting.nth),
         during: Some([Time(from_ns), Time(until_ns.min(latest_ns).max(from_ns + MILLISECOND))]),
     }
+}
+
+fn slack_ns(swarm: &Swarm) -> Nanos {
+    let span = swarm.span();
+    SLACK_MIN_NS.max((span.end - span.start) / SLACK)
 }
 
 fn place(

@@ -3,7 +3,7 @@
 //! A run has up to half a million points. Two of each step are kept, so a campaign can store the
 //! sightings of every run and resume from them.
 
-pub use aftermath_judge::steps::sightings::{Sighting, StepKind};
+pub use aftermath_judge::steps::sightings::{NTH_MAX, Sighting, StepKind};
 
 use super::schedule::Schedule;
 use aftermath_core::cluster::ClusterSpec;
@@ -31,15 +31,25 @@ pub struct Sightings {
     pub(super) recoveries_ns: Vec<Nanos>,
     /// The episodes of a broken run are not used again, since they would find the same bug.
     pub(super) is_broken: bool,
+    /// The signature of a broken run.
+    #[serde(default)]
+    pub(super) signature: Option<String>,
+    /// For each fault of the schedule, when it started.
+    #[serde(default)]
+    pub(super) started_ns: Vec<Option<Nanos>>,
+    /// The number of the run's system calls.
+    #[serde(default)]
+    pub(super) calls: u64,
 }
 
 impl Sightings {
-    /// Studies a run. `is_secret` says whether the name of a step must not be stored.
+    /// Studies a run, which has a signature if it is broken. `is_secret` says whether the name of a
+    /// step must not be stored.
     pub fn of(
         schedule: &Schedule,
         spec: &ClusterSpec,
         run: &Recorded,
-        (seed, is_broken): (u64, bool),
+        (seed, signature): (u64, Option<String>),
         is_secret: &dyn Fn(&str) -> bool,
     ) -> Sightings {
         let starts = schedule.episodes.iter().map(|(start_ns, _)| *start_ns);
@@ -48,13 +58,17 @@ impl Sightings {
         let Sample { mut ordinary, mut steps } = sample(&stretches(&joined), spec, run, Seed(seed));
         ordinary.retain(|class| !is_secret(class));
         steps.retain(|sighting| !is_secret(&sighting.step));
+        let started_ns = started_ns(&schedule.faults(), run);
         Sightings {
-            started: started(&schedule.faults(), run),
+            started: started_ns.iter().map(Option::is_some).collect(),
+            started_ns,
+            calls: run.calls,
             met_a_recovery,
             ordinary,
             steps,
             recoveries_ns: recoveries_ns(schedule, run),
-            is_broken,
+            is_broken: signature.is_some(),
+            signature,
         }
     }
 }
@@ -74,8 +88,9 @@ fn stretches(schedule: &Schedule) -> Vec<Stretch<'_>> {
     stretches
 }
 
-/// Whether each fault started, and did not fail if it is an action. The plan has one fault for each node that a fault names.
-fn started(faults: &[FaultConfig], run: &Recorded) -> Vec<bool> {
+/// When each fault started, unless it is an action that failed. The plan has one fault for each node
+/// that a fault names.
+fn started_ns(faults: &[FaultConfig], run: &Recorded) -> Vec<Option<Nanos>> {
     let has_failed = |number: usize| {
         run.actions.iter().any(|attempt| attempt.fault == number && attempt.failure.is_some())
     };
@@ -85,9 +100,8 @@ fn started(faults: &[FaultConfig], run: &Recorded) -> Vec<bool> {
         let is_one = fault.settings.effect().splits_nodes();
         let count = if is_one { 1 } else { fault.place.targets().len().max(1) };
         let own = injected.by_ref().take(count);
-        started.push(
-            own.filter(|(number, fault)| fault.at.is_some() && !has_failed(*number)).count() > 0,
-        );
+        let effective = own.filter(|(number, _)| !has_failed(*number));
+        started.push(effective.filter_map(|(_, fault)| fault.at).min());
     }
     started
 }

@@ -1,6 +1,7 @@
 //! Searches of a made-up cluster, whose restarted nodes rename a file 30 ms after they start.
 
-use super::{Aimer, Schedule, Sightings};
+use super::styles::Style;
+use super::{Aimer, PlannedRun, Schedule, Sightings};
 use aftermath_core::Registry;
 use aftermath_core::cluster::ClusterSpec;
 use aftermath_core::hosts::{Capabilities, Hosts, InjectedFault, Request, Response, RunError};
@@ -66,7 +67,16 @@ fn run_of(faults: &[FaultConfig]) -> Recorded {
 }
 
 fn search(swarm: &Swarm, spec: &ClusterSpec, runs: u64) -> Vec<Schedule> {
-    search_with_bug(swarm, spec, runs, |_| false)
+    search_with_bug(swarm, spec, runs, |_| false).into_iter().map(|run| run.schedule).collect()
+}
+
+/// Those runs of a search that have a style, with their seeds.
+fn of_style(style: Style, swarm: &Swarm, spec: &ClusterSpec, runs: u64) -> Vec<(u64, Schedule)> {
+    let all = (0..).zip(search_with_bug(swarm, spec, runs, |_| false));
+    let own: Vec<_> =
+        all.filter(|(_, run)| run.style == style).map(|(seed, run)| (seed, run.schedule)).collect();
+    assert!(!own.is_empty(), "no run has the style {style:?}");
+    own
 }
 
 fn search_with_bug(
@@ -74,15 +84,17 @@ fn search_with_bug(
     spec: &ClusterSpec,
     runs: u64,
     breaks: fn(&Schedule) -> bool,
-) -> Vec<Schedule> {
+) -> Vec<PlannedRun> {
     let mut aimer = Aimer::new(swarm, spec);
     let mut schedules = Vec::new();
     for seed in 0..runs {
-        let schedule = aimer.plan(seed).expect("the targets exist");
+        let planned = aimer.plan(seed).expect("the targets exist");
+        let schedule = &planned.schedule;
         let run = run_of(&schedule.faults());
-        let sightings = Sightings::of(&schedule, spec, &run, (seed, breaks(&schedule)), &|_| false);
-        aimer.study(seed, &schedule, sightings);
-        schedules.push(schedule);
+        let signature = breaks(schedule).then(|| "lost".to_string());
+        let sightings = Sightings::of(schedule, spec, &run, (seed, signature), &|_| false);
+        aimer.study(seed, &planned, sightings);
+        schedules.push(planned);
     }
     schedules
 }
@@ -91,7 +103,7 @@ fn search_with_bug(
 fn a_step_of_a_recovery_is_aimed_at_after_the_crash_that_leads_to_it() {
     let (swarm, spec) = cluster("kinds = ['process-crash']");
     let mut shots = 0;
-    for schedule in search(&swarm, &spec, 6) {
+    for schedule in search(&swarm, &spec, 12) {
         let faults = schedule.faults();
         let renames = run_of(&faults).points.list;
         let of_episodes = schedule.episodes.iter().map(|(_, episode)| episode.faults.len()).sum();
@@ -108,9 +120,9 @@ fn a_step_of_a_recovery_is_aimed_at_after_the_crash_that_leads_to_it() {
 }
 
 #[test]
-fn every_second_run_has_traps_whose_windows_span_several_episodes() {
+fn some_runs_have_traps_whose_windows_span_several_episodes() {
     let (swarm, spec) = cluster("kinds = ['process-crash']\nat_most_down = 3");
-    for schedule in search(&swarm, &spec, 8).iter().skip(1).step_by(2) {
+    for (_, schedule) in of_style(Style::Traps, &swarm, &spec, 16) {
         let mut traps = 0;
         for fault in schedule.faults() {
             let FaultAt::Step { step, during: Some([from, until]), .. } = &fault.at else {
@@ -125,9 +137,49 @@ fn every_second_run_has_traps_whose_windows_span_several_episodes() {
 }
 
 #[test]
+fn a_third_of_the_runs_have_a_few_long_faults() {
+    let (swarm, spec) = cluster("");
+    let blind = of_style(Style::Blind, &swarm, &spec, 100);
+    assert_eq!(blind.len(), 35);
+    for (_, schedule) in blind {
+        let faults = schedule.faults();
+        assert!((1..=12).contains(&faults.len()), "{faults:?}");
+        assert!(faults.iter().all(|fault| fault.for_ns >= Some(1_000 * MILLISECOND)), "{faults:?}");
+    }
+}
+
+#[test]
+fn a_step_that_no_fault_has_met_is_aimed_at_with_the_seed_and_the_faults_of_its_run() {
+    let (swarm, spec) = cluster("kinds = ['process-crash']\nat_most_down = 3");
+    let all = search(&swarm, &spec, 30);
+    for (_, replay) in of_style(Style::Replay, &swarm, &spec, 30) {
+        let seed = replay.replayed_seed.expect("the step is still open");
+        let faults = replay.faults();
+        let Some(FaultAt::Step { during: Some([from, until]), .. }) =
+            faults.last().map(|it| &it.at)
+        else {
+            panic!("the last fault is the aimed one: {faults:?}");
+        };
+        let renames_before = |schedule: &Schedule| {
+            let mut renames = run_of(&schedule.faults()).points.list;
+            renames.retain(|point| point.at_ns <= from.ns() + RENAME_AFTER_NS);
+            renames.sort_by_key(|point| point.at_ns);
+            renames
+        };
+        let renames = run_of(&faults).points.list;
+        assert!(renames.iter().any(|point| (from.ns()..until.ns()).contains(&point.at_ns)));
+        let sharing =
+            (0..).zip(&all).filter(|(own, run)| run.replayed_seed.unwrap_or(*own) == seed);
+        let alike = sharing.filter(|(_, run)| renames_before(run) == renames_before(&replay));
+        assert!(alike.count() >= 2, "no other run of seed {seed} starts as this one does");
+    }
+}
+
+#[test]
 fn some_runs_keep_a_node_away_while_other_faults_come_and_go() {
     let (swarm, spec) = cluster("kinds = ['pause']\nat_most_down = 3");
-    let faults = search(&swarm, &spec, 40).iter().flat_map(Schedule::faults).collect::<Vec<_>>();
+    let runs = of_style(Style::Traps, &swarm, &spec, 80);
+    let faults = Vec::from_iter(runs.iter().flat_map(|(_, schedule)| schedule.faults()));
     let span = swarm.span();
     // No fault of an episode is longer than a quarter of the span.
     let longest_ns = faults.iter().filter_map(|fault| fault.for_ns).max().unwrap_or(0);
@@ -141,7 +193,7 @@ fn a_kind_that_breaks_every_run_leaves_most_runs_to_the_others() {
     }
     let (swarm, spec) = cluster("kinds = ['process-crash', 'power-loss', 'pause']");
     let schedules = search_with_bug(&swarm, &spec, 60, |schedule| has("power-loss", schedule));
-    let runs_with = |kind| schedules.iter().filter(|schedule| has(kind, schedule)).count();
+    let runs_with = |kind| schedules.iter().filter(|run| has(kind, &run.schedule)).count();
     assert!((2..20).contains(&runs_with("power-loss")), "{}", runs_with("power-loss"));
     assert!(runs_with("process-crash") > 30, "{}", runs_with("process-crash"));
 }
@@ -208,7 +260,7 @@ fn a_step_whose_name_has_a_secret_is_not_stored() {
     let schedule = search(&swarm, &spec, 1).remove(0);
     let run = run_of(&schedule.faults());
     let stored = |is_secret: &dyn Fn(&str) -> bool| {
-        let sightings = Sightings::of(&schedule, &spec, &run, (0, false), is_secret);
+        let sightings = Sightings::of(&schedule, &spec, &run, (0, None), is_secret);
         serde_json::to_string(&sightings).expect("it is plain data")
     };
     assert!(stored(&|_| false).contains("epoch"));
