@@ -411,6 +411,9 @@ fn after_a_time_limit_the_same_command_continues_the_campaign() {
     let ran = campaign(path, &out, &["--time-limit", "0s"]).exits(4);
     ran.complains(&format!("time limit reached: 0 of {RUNS} runs are done"));
     // Enough time for one or two runs.
+    if cfg!(unix) {
+        campaign(path, &out, &["--cpu-limit", "0s"]).exits(4).complains("CPU limit reached");
+    }
     let ran = campaign(path, &out, &["--time-limit", "20ms", "--jobs", "1"]);
     assert!(matches!(ran.code, Some(0 | 1 | 4)), "{ran:?}");
     campaign(path, &out, &["--time-limit", "1h"]).exits(1);

@@ -7,7 +7,7 @@ use super::output::{Output, UsageError, check_real_runs, complain, disagree, scr
 use super::progress::Progress;
 use super::run::verdict;
 use super::selection::{describe, keep_cases, known, load, require, set_mode};
-use super::{engines, interrupt};
+use super::{cpu_time, engines, interrupt};
 use crate::records::{
     CampaignFolder, CampaignPlan, MergedRecords, MergedSummary, Programs, Shard, named_programs,
     pictured_runs,
@@ -34,6 +34,9 @@ const RUNS_MAX: u64 = 50_000_000;
 
 /// Makes the runs of a campaign that its folder does not have yet, and writes the report of all.
 pub fn campaign(args: &CampaignArgs, registry: &Registry) -> Result<Exit, UsageError> {
+    if args.cpu_limit.is_some() && cpu_time::used().is_none() {
+        return Err(wrong("--cpu-limit: this platform does not report CPU time; use --time-limit"));
+    }
     let mut scenarios = load(&args.scenarios, &args.cases.names, registry)?;
     set_mode(&mut scenarios, args.selection.deterministic)?;
     keep_cases(&mut scenarios, &args.cases.names)?;
@@ -223,6 +226,7 @@ impl Session<'_> {
         let broken = AtomicBool::new(false);
         let unwritten = AtomicBool::new(false);
         let late = || self.args.time_limit.is_some_and(|limit| progress.elapsed() >= limit);
+        let is_spent = || self.args.cpu_limit.is_some_and(|limit| cpu_time::used() >= Some(limit));
         let finished = |unit: &Unit, runs: Vec<JudgedRun>| {
             let fails = |run: &&JudgedRun| expected[unit.block].fails(&run.record);
             let failing = runs.iter().filter(fails).count();
@@ -242,7 +246,7 @@ impl Session<'_> {
             timelines.lock().expect("no run panicked").extend(told);
         };
         let set = |flag: &AtomicBool| flag.load(Ordering::Relaxed);
-        let stopped = || set(self.stop) || set(&broken) || set(&unwritten) || late();
+        let stopped = || set(self.stop) || set(&broken) || set(&unwritten) || late() || is_spent();
         resume_units(
             Some(&self.real),
             own(),
@@ -256,6 +260,8 @@ impl Session<'_> {
             "interrupted"
         } else if set(&broken) {
             "stopped at a broken run"
+        } else if is_spent() {
+            "CPU limit reached"
         } else {
             "time limit reached"
         };

@@ -9,6 +9,7 @@ mod check;
 mod choose;
 mod compare;
 mod completions;
+mod cpu_time;
 mod debug_log;
 mod engines;
 mod exit;

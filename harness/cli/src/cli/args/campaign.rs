@@ -22,6 +22,9 @@ pub struct CampaignArgs {
     /// Start no run after this time, except to shrink: 90s, 10m, 2h; the same command resumes later
     #[arg(long, value_name = "TIME", value_parser = time_limit)]
     pub time_limit: Option<Duration>,
+    /// Start no run after this much CPU time, which counts the tested programs too
+    #[arg(long, value_name = "TIME", value_parser = time_limit)]
+    pub cpu_limit: Option<Duration>,
     /// Stop after the first broken run
     #[arg(long)]
     pub fail_fast: bool,
