@@ -6,7 +6,7 @@
 use crate::support::http::{internal_error, read_json, request};
 use crate::support::{DRAIN, Version, aimed, assert_broken, file, short};
 use aftermath::history::{Call, ClientError, Model, Value};
-use aftermath::{Explored, Scenario, System};
+use aftermath::{Exploration, Explored, Scenario, System};
 use axum::extract::State;
 use axum::http::{Method, StatusCode};
 use axum::routing::get;
@@ -19,7 +19,7 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::net::{TcpListener, TcpStream};
 use tokio::task::block_in_place;
-use tokio::time::{sleep, timeout};
+use tokio::time::timeout;
 use tokio_rustls::rustls::crypto::{CryptoProvider, ring};
 use tokio_rustls::rustls::pki_types::{CertificateDer, PrivatePkcs8KeyDer, ServerName};
 use tokio_rustls::rustls::{ClientConfig, RootCertStore, ServerConfig};
@@ -128,24 +128,7 @@ async fn perform(connector: TlsConnector, call: Call) -> Result<Value, ClientErr
     Ok(Value::from_json(&read_json(response.await.map_err(io::Error::other)?).await?))
 }
 
-/// A health check that opens a connection, and closes it a little later.
-async fn monitor() -> io::Result<()> {
-    loop {
-        let connection = TcpStream::connect("counter:443").await;
-        sleep(Duration::from_millis(20)).await;
-        drop(connection);
-        sleep(Duration::from_millis(200)).await;
-    }
-}
-
-/// Who connects to the server.
-#[derive(Clone, Copy, PartialEq)]
-enum Peers {
-    Clients,
-    ClientsAndMonitor,
-}
-
-fn explore(version: Version, peers: Peers) -> Explored {
+fn explore(version: Version, exploration: Exploration) -> Explored {
     let system = move |system: &mut System| {
         let identity = Identity::generate();
         let connector = identity.connector();
@@ -154,34 +137,25 @@ fn explore(version: Version, peers: Peers) -> Explored {
             let connector = connector.clone();
             move |call| perform(connector.clone(), call)
         });
-        if peers == Peers::ClientsAndMonitor {
-            system.host("monitor", |_| monitor());
-        }
     };
     Scenario::service("visits", system)
         .workload(short(Model::Counter))
         .drain_within(DRAIN)
-        .explore(aimed())
+        .explore(exploration)
 }
 
-/// This verdict is wrong, and shows a limit of the fault model: a test's clients never crash, so
-/// the server learns of the end of each of their connections.
 #[test]
-fn buggy_is_missed_while_no_peer_can_vanish() {
-    explore(Version::Buggy, Peers::Clients).assert_held();
+fn buggy_never_serves_again_once_a_client_vanishes() {
+    assert_broken(&explore(Version::Buggy, aimed()), "never recovered");
 }
 
 #[test]
 fn correct_holds() {
-    explore(Version::Correct, Peers::Clients).assert_held();
+    explore(Version::Correct, aimed()).assert_held();
 }
 
+/// The server then learns of the end of each connection.
 #[test]
-fn buggy_never_serves_again_once_the_monitor_vanishes() {
-    assert_broken(&explore(Version::Buggy, Peers::ClientsAndMonitor), "never recovered");
-}
-
-#[test]
-fn correct_holds_with_the_monitor() {
-    explore(Version::Correct, Peers::ClientsAndMonitor).assert_held();
+fn buggy_holds_if_no_client_may_vanish() {
+    explore(Version::Buggy, aimed().without(&["client-vanish"])).assert_held();
 }

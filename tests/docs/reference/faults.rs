@@ -179,6 +179,12 @@ const EFFECTS: &[Effects] = &[
     Effects { fault: "lost-request", strategies: NO, services: NO, real: None },
     Effects { fault: "error-reply", strategies: NO, services: NO, real: None },
     Effects { fault: "overlap", strategies: NO, services: NO, real: None },
+    Effects {
+        fault: "client-vanish",
+        strategies: NO,
+        services: "A client that is about to send [abandons its connection](../service-faults.md#vanished-clients), and the server is never told.",
+        real: None,
+    },
 ];
 
 /// What each fault that clusters support does to them.

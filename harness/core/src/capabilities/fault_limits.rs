@@ -38,6 +38,8 @@ const NO_THREADS: FaultLimit = FaultLimit::Kind {
     why: "only the threads of a service or a deterministic cluster can be preempted",
 };
 const NO_CLUSTER: FaultLimit = FaultLimit::Kind { why: "only real clusters have this fault" };
+const NO_VANISHING: FaultLimit =
+    FaultLimit::Kind { why: "it needs the simulated sockets of a service" };
 const NO_ABORTS: FaultLimit = FaultLimit::Setting {
     key: "abort",
     usage: "with `abort` or `after`",
@@ -81,6 +83,7 @@ pub(super) fn strategy_limit(effect: Effect) -> Option<FaultLimit> {
             })
         }
         Effect::Link(LinkEffect::Reset { abort: Some(_), .. }) => Some(NO_ABORTS),
+        Effect::Link(LinkEffect::Vanish) => Some(NO_VANISHING),
         Effect::Terminate { .. } => Some(NO_SIGTERM),
         Effect::Clock(_) => Some(NO_CLOCKS),
         Effect::Command => Some(NO_SCRIPTS),
@@ -123,7 +126,7 @@ pub(super) fn service_limit(effect: Effect) -> Option<FaultLimit> {
             })
         }
         Effect::Command => Some(NO_SCRIPTS),
-        Effect::Preempt { .. } => None,
+        Effect::Preempt { .. } | Effect::Link(LinkEffect::Vanish) => None,
         Effect::Crash { leaves: Left::Chosen, .. } => Some(NO_OUTCOMES),
         Effect::Cluster(_) => Some(NO_CLUSTER),
         Effect::Pause { .. } | Effect::Link(LinkEffect::LoseHeartbeats { .. }) => {
@@ -173,6 +176,7 @@ pub(super) fn process_limit(effect: Effect) -> Option<FaultLimit> {
             hint: "remove `reads_late`",
         }),
         Effect::Link(LinkEffect::Reset { abort: Some(_), .. }) => Some(NO_ABORTS),
+        Effect::Link(LinkEffect::Vanish) => Some(NO_VANISHING),
         Effect::Terminate { .. } => Some(NO_SIGTERM),
         Effect::Clock(_) => Some(NO_CLOCKS),
         Effect::Command => Some(NO_SCRIPTS),
@@ -238,6 +242,7 @@ pub(super) fn real_engine_limit(effect: Effect) -> Option<FaultLimit> {
         }
         Effect::Crash { leaves: Left::Chosen, .. } => return Some(NO_OUTCOMES),
         Effect::Crash { leaves: Left::Nothing, .. } => "all processes run on this one machine",
+        Effect::Link(LinkEffect::Vanish) => return Some(NO_VANISHING),
         Effect::Link(_) => "the proxy sees byte streams, not packets",
         Effect::Storage(_) => "the disk of an engine can only lose power",
         Effect::SlowServices { .. } => "the speed of a real process cannot be set",
@@ -318,6 +323,7 @@ pub(super) fn cluster_limit(effect: Effect) -> Option<FaultLimit> {
             return needs_page_cache(effect);
         }
         Effect::Link(LinkEffect::LoseHeartbeats { .. }) => HEARTBEATS_ARE_OPAQUE,
+        Effect::Link(LinkEffect::Vanish) => return Some(NO_VANISHING),
         Effect::Link(_) => "the switch only drops and delays packets",
         Effect::SlowServices { .. } => return real_engine_limit(effect),
     };

@@ -119,6 +119,7 @@ faults! {
     lost_request::LostRequest as SlowNode,
     error_reply::ErrorReply as SlowNode,
     overlap::Overlap as SlowNode,
+    client_vanish::ClientVanish as SlowNode,
 }
 
 pub use overlap::Rival;
@@ -191,6 +192,11 @@ impl FaultSettings {
     /// A `connection-reset` that aborts requests.
     pub fn aborting(abort: Abort) -> FaultSettings {
         FaultSettings::ConnectionReset(connection_reset::ConnectionReset::aborting(abort))
+    }
+
+    /// A `client-vanish`.
+    pub fn vanishing() -> FaultSettings {
+        FaultSettings::ClientVanish(client_vanish::ClientVanish {})
     }
 
     /// Turns on the options for the disk of a service. Kinds without any stay as they are.
@@ -379,7 +385,8 @@ impl Effect {
                 | LinkEffect::Hold
                 | LinkEffect::Lose { .. }
                 | LinkEffect::LoseHeartbeats { .. }
-                | LinkEffect::Reset { .. },
+                | LinkEffect::Reset { .. }
+                | LinkEffect::Vanish,
             )
             | Effect::Crash { .. }
             | Effect::SlowServices { .. }
@@ -449,6 +456,9 @@ pub enum LinkEffect {
         /// If set, no frame is lost, and clients abort their requests instead. Services only.
         abort: Option<Abort>,
     },
+    /// A client that sends during the fault loses that connection instead, and only it learns so.
+    /// Services only.
+    Vanish,
 }
 
 /// How a client gives up on a request.
@@ -472,7 +482,8 @@ impl LinkEffect {
             LinkEffect::Cut
             | LinkEffect::Hold
             | LinkEffect::Slow { .. }
-            | LinkEffect::Reset { .. } => None,
+            | LinkEffect::Reset { .. }
+            | LinkEffect::Vanish => None,
         }
     }
 }

@@ -1,4 +1,5 @@
-//! Aborts requests while their handlers run, for a `connection-reset` with `abort`.
+//! Lets clients give up on their requests: for a `connection-reset` with `abort`, while the handler
+//! runs, and for a `client-vanish`, before the request has left.
 //!
 //! A request is whatever the end that has opened a connection sends. That end gives up a fixed time
 //! after its last bytes. Its FIN or RST takes the same way as those bytes, so the server gets it
@@ -45,6 +46,23 @@ impl World<'_> {
                 self.aborts.insert(sender, abort);
             }
         }
+    }
+
+    /// Whether a client vanishes in place of sending a packet. No packet reaches either end of that
+    /// connection any more, except a reset for the client, whose code goes on as a new client would.
+    pub(super) fn vanishes(&mut self, from: usize, to: usize, packet: &Packet) -> bool {
+        let Some(sender) = packet.tcp.map(|header| header.receiver.peer()) else { return false };
+        if packet.payload.is_empty() || !sender.is_client() {
+            return false;
+        }
+        let mut faults = self.faults.iter_mut();
+        let Some(fault) = faults.find(|it| it.on_link(from, to) == Some(LinkEffect::Vanish)) else {
+            return false;
+        };
+        fault.had("requests whose client vanished", 1);
+        let reset = Packet::reset(packet.to, packet.from, sender);
+        self.wire.break_ends(self.now, [sender, sender.peer()].into(), vec![(from, reset)]);
+        true
     }
 
     /// Lets the clients give up whose aborts are due. Returns whether they have packets to send.

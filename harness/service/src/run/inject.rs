@@ -195,7 +195,8 @@ impl World<'_> {
                     | LinkEffect::Copy { .. }
                     | LinkEffect::Delay { .. }
                     | LinkEffect::Again { .. }
-                    | LinkEffect::Reset { abort: Some(_), .. },
+                    | LinkEffect::Reset { abort: Some(_), .. }
+                    | LinkEffect::Vanish,
                 ),
                 _,
             ) => {}
@@ -247,7 +248,8 @@ impl World<'_> {
                     | LinkEffect::LoseHeartbeats { .. }
                     | LinkEffect::Copy { .. }
                     | LinkEffect::Delay { .. }
-                    | LinkEffect::Reset { .. },
+                    | LinkEffect::Reset { .. }
+                    | LinkEffect::Vanish,
                 ),
                 _,
             ) => self.wire.release(self.now, number, &mut self.faults),

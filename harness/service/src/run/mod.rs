@@ -317,6 +317,9 @@ impl<'p> World<'p> {
 
     fn transmit(&mut self, from: usize, packet: kernel::Packet) {
         let Some(to) = self.addresses.host(*packet.to.ip()) else { return };
+        if self.vanishes(from, to, &packet) {
+            return;
+        }
         self.packets.push(Packet {
             at: self.now * MILLISECOND,
             from: (from as u16, packet.from.port()),

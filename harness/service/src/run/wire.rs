@@ -206,8 +206,8 @@ impl Wire {
                 continue;
             }
             match effect {
-                // The link stays up while clients abort their requests.
-                LinkEffect::Reset { abort: Some(_), .. } => {}
+                // The link stays up while clients abort their requests, or vanish.
+                LinkEffect::Reset { abort: Some(_), .. } | LinkEffect::Vanish => {}
                 LinkEffect::Cut | LinkEffect::Reset { .. } if !tcp => {
                     fault.had("packets lost", 1);
                     return Fate::Dropped;

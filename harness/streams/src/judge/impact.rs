@@ -127,7 +127,8 @@ fn over_links(run: &RunLog, hit: &FaultHit, effect: LinkEffect) -> Option<String
         | LinkEffect::Slow { .. }
         | LinkEffect::Lose { .. }
         | LinkEffect::LoseHeartbeats { .. }
-        | LinkEffect::Reset { .. } => "lost or delayed",
+        | LinkEffect::Reset { .. }
+        | LinkEffect::Vanish => "lost or delayed",
     };
     has_effect.then(|| {
         format!(

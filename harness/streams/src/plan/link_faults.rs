@@ -202,7 +202,8 @@ impl RunPlan {
                 | LinkEffect::Copy { .. }
                 | LinkEffect::Delay { .. }
                 | LinkEffect::Again { .. }
-                | LinkEffect::Reset { .. } => 0,
+                | LinkEffect::Reset { .. }
+                | LinkEffect::Vanish => 0,
             };
             if longer > 0 {
                 due += longer;
@@ -232,6 +233,8 @@ impl RunPlan {
                     self.draws(fault, sent, millionths, &mut note)
                 }
                 LinkEffect::Lose { .. } | LinkEffect::LoseHeartbeats { .. } => false,
+                // Only services have this fault.
+                LinkEffect::Vanish => false,
                 // The other steps of this function apply these, and `redeliveries` the last.
                 LinkEffect::Hold
                 | LinkEffect::Slow { .. }

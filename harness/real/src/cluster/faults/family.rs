@@ -188,7 +188,8 @@ fn translate(effect: Effect) -> Option<Family> {
             | LinkEffect::LoseHeartbeats { .. }
             | LinkEffect::Copy { .. }
             | LinkEffect::Delay { .. }
-            | LinkEffect::Reset { .. },
+            | LinkEffect::Reset { .. }
+            | LinkEffect::Vanish,
         ) => return None,
     })
 }

@@ -167,7 +167,8 @@ impl Switch {
                 | LinkEffect::Copy { .. }
                 | LinkEffect::Delay { .. }
                 | LinkEffect::Again { .. }
-                | LinkEffect::Reset { .. } => continue,
+                | LinkEffect::Reset { .. }
+                | LinkEffect::Vanish => continue,
             }
             *frames += u64::from(!is_ignored);
         }

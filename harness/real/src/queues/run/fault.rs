@@ -102,7 +102,8 @@ pub fn action(fault: &HostFault) -> Result<Action> {
             | LinkEffect::LoseHeartbeats { .. }
             | LinkEffect::Copy { .. }
             | LinkEffect::Delay { .. }
-            | LinkEffect::Again { .. },
+            | LinkEffect::Again { .. }
+            | LinkEffect::Vanish,
         )
         | Effect::SlowServices { .. }
         | Effect::Storage(_)

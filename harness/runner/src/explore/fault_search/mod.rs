@@ -23,6 +23,7 @@ use crate::subject::generated::{NO_TARGET, with_faults};
 use crate::subject::of_service;
 use crate::subject::references::ReferenceCache;
 use crate::threads::in_order;
+use aftermath_core::faults::FaultSettings;
 use aftermath_core::hosts::RunError;
 use aftermath_core::seed::Seed;
 use aftermath_record::record::{CaseResult, Record, Status};
@@ -50,7 +51,12 @@ pub struct Budget {
     pub jobs: usize,
     /// Whether the likeliest faults come first, with the options of the disk.
     pub is_aimed: bool,
+    /// Whether the aimed order also has the fault [`CLIENT_VANISH`].
+    pub lets_clients_vanish: bool,
 }
+
+/// The name of the fault.
+pub const CLIENT_VANISH: &str = "client-vanish";
 
 /// The result of exploring one case under one variant.
 #[derive(Clone, Debug)]
@@ -143,6 +149,11 @@ pub fn explore(
             });
             search.alternate(&points, budget)
         };
+        let mut kinds = kinds;
+        let vanishing = FaultSettings::vanishing().entry();
+        if budget.lets_clients_vanish && kinds.iter().all(|kind| kind.name != vanishing.name) {
+            kinds.push(vanishing);
+        }
         coverage = Coverage::of(&runs, tried, &kinds);
         runs
     } else {

@@ -4,7 +4,7 @@ use super::super::values::{Keys, strings};
 use super::ServiceScenario;
 use crate::Explored;
 use aftermath_core::faults;
-use aftermath_runner::explore::fault_search::{Budget, PREEMPTION, explore};
+use aftermath_runner::explore::fault_search::{Budget, CLIENT_VANISH, PREEMPTION, explore};
 use aftermath_scenario::config::Swarm;
 use aftermath_tables::diagnostic::nearest;
 
@@ -30,6 +30,8 @@ pub struct Exploration {
     is_aimed: bool,
     /// Whether the aimed order adds `preemption`, because no call has named or excluded it.
     adds_preemption: bool,
+    /// The same for `client-vanish`.
+    adds_vanishing: bool,
 }
 
 impl Exploration {
@@ -53,13 +55,15 @@ impl Exploration {
             threads: std::thread::available_parallelism().map_or(1, usize::from),
             is_aimed: false,
             adds_preemption: true,
+            adds_vanishing: true,
         }
     }
 
     /// Tries the likeliest faults first: just after an acknowledgement, between a write and its
     /// fsync, at a disk call, just after a reconnect, and during the recovery from an earlier fault.
     /// What a run reaches decides where later runs add a fault. A quarter of the runs stay random.
-    /// Up to two runs in ten abort requests or repeat one fault, to find leaks.
+    /// Up to two runs in ten abort requests, let clients vanish or repeat one fault, to find
+    /// leaks. `without(&["client-vanish"])` keeps all clients from vanishing.
     ///
     /// Disks also fail in more ways: `power-loss` has `independent_size`, and `storage-refuse` has
     /// `partial_writes` and `drops_pages`. If the threads of a host take locks, the last eighth of the
@@ -116,6 +120,7 @@ impl Exploration {
             let kind = known(kind);
             self.kinds.retain(|other| *other != kind);
             self.adds_preemption &= kind != PREEMPTION;
+            self.adds_vanishing &= kind != CLIENT_VANISH;
         }
         self
     }
@@ -126,7 +131,8 @@ impl Exploration {
     /// If a kind is unknown.
     #[track_caller]
     pub fn only(self, kinds: &[&str]) -> Exploration {
-        Exploration { kinds: Vec::new(), adds_preemption: false, ..self }.with(kinds)
+        Exploration { kinds: Vec::new(), adds_preemption: false, adds_vanishing: false, ..self }
+            .with(kinds)
     }
 
     /// Limits faults to these hosts and links: `["a", "a <-> b", "b -> c"]`, or `"a <-> *"` for all
@@ -199,6 +205,7 @@ impl ServiceScenario {
             threads,
             is_aimed,
             adds_preemption,
+            adds_vanishing,
         } = exploration;
         assert!(!kinds.is_empty(), "the exploration has no kind of fault left; name one in `only`");
         assert!(
@@ -218,8 +225,10 @@ impl ServiceScenario {
         let mut own = self.clone();
         own.run.set("faults", Keys::default().with("swarm", swarm.inline()).inline());
         let scenario = own.scenario().read();
+        let lets_clients_vanish = is_aimed && (adds_vanishing || kinds.contains(&CLIENT_VANISH));
+        let seeds = self.seeds.clone();
         let budget =
-            Budget { runs, shrink_runs, seeds: self.seeds.clone(), jobs: threads, is_aimed };
+            Budget { runs, shrink_runs, seeds, jobs: threads, is_aimed, lets_clients_vanish };
         let mut findings = Vec::new();
         for case in &scenario.services {
             match explore(&scenario, case, &budget) {

@@ -68,7 +68,8 @@ pub fn is_effective(plan: &RunPlan, fault: &PlannedFault) -> bool {
             | Effect::Command
             | Effect::Preempt { .. }
             | Effect::Clock(_)
-            | Effect::Cluster(_),
+            | Effect::Cluster(_)
+            | Effect::Link(LinkEffect::Vanish),
             _,
         )
         | (

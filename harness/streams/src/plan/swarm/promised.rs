@@ -348,7 +348,8 @@ fn late(effect: LinkEffect) -> Option<Nanos> {
         | LinkEffect::LoseHeartbeats { .. }
         | LinkEffect::Copy { .. }
         | LinkEffect::Again { .. }
-        | LinkEffect::Reset { .. } => None,
+        | LinkEffect::Reset { .. }
+        | LinkEffect::Vanish => None,
     }
 }
 
@@ -363,7 +364,8 @@ fn suppresses_heartbeats(effect: LinkEffect) -> bool {
         LinkEffect::Slow { .. }
         | LinkEffect::Copy { .. }
         | LinkEffect::Delay { .. }
-        | LinkEffect::Again { .. } => false,
+        | LinkEffect::Again { .. }
+        | LinkEffect::Vanish => false,
     }
 }
 

@@ -1,5 +1,5 @@
-//! Faults that find leaks: a request that is aborted while its handler runs, and one fault that
-//! comes many times.
+//! Faults that find leaks: a request that is aborted while its handler runs, a client that vanishes,
+//! and one fault that comes many times.
 //!
 //! A handler that loses one slot of its pool for each fault passes every run with a few faults. A
 //! run here has one entry in its schedule, which hits more often than a usual pool has slots. Such
@@ -38,8 +38,13 @@ const CRASHES: Rhythm = Rhythm { for_ns: 50 * MILLISECOND, every_ns: 250 * MILLI
 const RESETS: Rhythm = Rhythm { for_ns: MILLISECOND, every_ns: 100 * MILLISECOND };
 
 /// The faults for a run without any, in the order in which they are tried. Repetitions alternate
-/// with single aborts.
-pub fn faults(run: &Activity, swarm: &Swarm, latency_ns: Nanos) -> VecDeque<(Aim, FaultConfig)> {
+/// with single faults.
+pub fn faults(
+    run: &Activity,
+    swarm: &Swarm,
+    latency_ns: Nanos,
+    lets_clients_vanish: bool,
+) -> VecDeque<(Aim, FaultConfig)> {
     let topology = run.topology().targeted(swarm);
     let requests = requests(run, latency_ns);
     let mut planner =
@@ -47,6 +52,11 @@ pub fn faults(run: &Activity, swarm: &Swarm, latency_ns: Nanos) -> VecDeque<(Aim
     let routes = routes(run, &topology, &requests);
     for kind in swarm.kinds() {
         planner.add_kind(kind, &routes, &requests);
+    }
+    if lets_clients_vanish {
+        for route in routes.iter().filter(|route| route.is_from_outside) {
+            planner.add_vanishing(route);
+        }
     }
     // A user who has lowered `at_most_faults` expects a service to get few faults.
     if swarm.most < Swarm::default().most {
@@ -180,6 +190,25 @@ impl Planner<'_> {
                 tried.push(after_ns);
             }
         }
+    }
+
+    /// Lets the client of one request vanish, and then those of all requests. The nodes of a service
+    /// vanish anyway when they lose power.
+    fn add_vanishing(&mut self, route: &Route) {
+        let settings = FaultSettings::vanishing();
+        let longest = if self.run.has_source { LONGEST } else { LONGEST_FOR_CLIENTS };
+        let all = self.lasting(&settings, &route.place, &route.requests, longest);
+        let start = self.start(&route.requests);
+        let later = route.requests.iter().filter(|request| request.sent_at >= start);
+        // A server holds something else for a client that has said nothing yet than for one that it
+        // has answered.
+        for is_first in [true, false] {
+            if let Some(request) = later.clone().find(|request| request.is_first == is_first) {
+                let at = FaultAt::Instant(Time(request.sent_at));
+                self.single.push((0, FaultConfig { at, for_ns: Some(MILLISECOND), ..all.clone() }));
+            }
+        }
+        self.repeated.push((Self::OTHER_RANK, all));
     }
 
     /// The start of a long fault. It spares the first request, so that the run shows a service

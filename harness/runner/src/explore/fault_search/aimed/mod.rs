@@ -94,7 +94,8 @@ pub(super) fn runs(search: &Search, budget: &Budget) -> (Vec<Run>, Tried) {
                 aimer.study(*seed, faults, injected, &run);
                 if *seed == search.seed && faults.is_empty() {
                     let latency_ns = search.fault_free.config.latency_ns;
-                    leak_searches = leaks::faults(&run, search.swarm, latency_ns);
+                    leak_searches =
+                        leaks::faults(&run, search.swarm, latency_ns, budget.lets_clients_vanish);
                 }
             }
         }

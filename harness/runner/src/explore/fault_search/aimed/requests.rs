@@ -6,7 +6,7 @@
 use crate::subject::activity::Activity;
 use aftermath_core::hosts::PacketKind;
 use aftermath_systems::protocol::{MILLISECOND, Nanos};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The most times at which one request is aborted.
 const DELAYS_MAX: usize = 6;
@@ -20,6 +20,8 @@ pub struct Request {
     pub arrived_at: Nanos,
     /// The time from its arrival until the server sends the end of the response.
     pub handled_in: Nanos,
+    /// Whether no earlier request has used its connection.
+    pub is_first: bool,
 }
 
 /// The requests that got a response, in the order of their responses.
@@ -27,9 +29,11 @@ pub fn requests(activity: &Activity, latency_ns: Nanos) -> Vec<Request> {
     let latency_ns = latency_ns.next_multiple_of(MILLISECOND).max(MILLISECOND);
     let mut requests: Vec<Request> = Vec::new();
     let mut connections = BTreeMap::new();
+    let mut used = BTreeSet::new();
     for packet in activity.packets.iter().filter(|packet| packet.at < activity.active_until) {
         if packet.kind == PacketKind::Syn && packet.from.0 != packet.to.0 {
             connections.insert((packet.from, packet.to), Exchange::Idle);
+            used.remove(&(packet.from, packet.to));
         }
         if !matches!(packet.kind, PacketKind::Data | PacketKind::DataAndFin) {
             continue;
@@ -47,6 +51,7 @@ pub fn requests(activity: &Activity, latency_ns: Nanos) -> Vec<Request> {
                 sent_at,
                 arrived_at: sent_at + latency_ns,
                 handled_in: 0,
+                is_first: used.insert((packet.to, packet.from)),
             });
         }
         if let Exchange::Answered(index) = *exchange {

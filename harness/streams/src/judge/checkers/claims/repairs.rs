@@ -167,7 +167,8 @@ fn heard_by(case: &Comparison, failover: &Failover, sent: Nanos) -> Nanos {
             LinkEffect::LoseHeartbeats { .. }
             | LinkEffect::Copy { .. }
             | LinkEffect::Again { .. }
-            | LinkEffect::Reset { .. } => heard,
+            | LinkEffect::Reset { .. }
+            | LinkEffect::Vanish => heard,
         })
     })
 }
