@@ -317,7 +317,8 @@ pub fn notes(row: &Row) -> Vec<String> {
     }
     let is_unexpected =
         row.status == Status::Broken && !history_summary::is_broken_as_expected(row);
-    if row.is_of_service() && is_unexpected && row[Quantity::Lost].total > 0 {
+    // A simulated service is watched for minutes beyond `drain_within`, so its loss is certain.
+    if row.is_real() && is_unexpected && row[Quantity::Lost].total > 0 {
         notes.push("if lost outputs would be retried after the run, raise `drain_within`".into());
     }
     for reason in &row.not_covered {
