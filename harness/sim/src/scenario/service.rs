@@ -3,6 +3,7 @@
 mod cases;
 mod explore;
 mod input;
+mod progress;
 
 pub use explore::Exploration;
 

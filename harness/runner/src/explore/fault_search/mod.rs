@@ -99,7 +99,8 @@ impl Example {
     }
 }
 
-/// Explores a case within the fault model of its swarm.
+/// Explores a case within the fault model of its swarm. `on_run` is called after each run with
+/// faults, from any thread.
 ///
 /// # Errors
 /// Returns why the case cannot be explored, with a hint.
@@ -107,6 +108,7 @@ pub fn explore(
     scenario: &Scenario,
     case: &ServiceCase,
     budget: &Budget,
+    on_run: &(dyn Fn() + Sync),
 ) -> Result<Findings, RunError> {
     let swarm = case.config.swarm.as_ref().ok_or("an exploration needs `[faults.swarm]`")?;
     if case.expect.status.is_some() {
@@ -121,7 +123,7 @@ pub fn explore(
     let topologies = (0..seeds).map(|_| OnceLock::new()).collect();
     let others = preemption::other_kinds(swarm);
     let mut search =
-        Search { scenario, fault_free: &fault_free, swarm, seed, references, topologies };
+        Search { scenario, fault_free: &fault_free, swarm, seed, references, topologies, on_run };
     // The expectations are about runs with faults.
     let plain = ServiceCase { expect: Expect::default(), ..fault_free.clone() };
     let record = search.judge(&plain, seed);
@@ -168,6 +170,8 @@ pub fn explore(
         Status::Held => 2,
         _ => 3,
     });
+    // The runs that shrink a failure are no part of the budget.
+    search.on_run = &|| ();
     let example = search.example(telling.unwrap_or(&runs[0]), budget.shrink_runs);
     Ok(Findings { verdict, coverage, example })
 }
@@ -195,6 +199,7 @@ struct Search<'a> {
     references: ReferenceCache,
     /// One for each seed.
     topologies: Vec<OnceLock<Topology>>,
+    on_run: &'a (dyn Fn() + Sync),
 }
 
 struct Run {
@@ -258,6 +263,7 @@ impl Search<'_> {
     fn run(&self, seed: u64, faults: Vec<FaultConfig>) -> Run {
         let case = with_faults(self.scenario, self.fault_free, faults);
         let record = self.judge(&case, seed);
+        (self.on_run)();
         Run { faults: case.config.faults, record }
     }
 

@@ -2,6 +2,7 @@
 
 use super::super::values::{Keys, strings};
 use super::ServiceScenario;
+use super::progress::Progress;
 use crate::Explored;
 use aftermath_core::faults;
 use aftermath_runner::explore::fault_search::{Budget, CLIENT_VANISH, PREEMPTION, explore};
@@ -176,7 +177,7 @@ impl ServiceScenario {
     /// Prefer an [aimed](Exploration::aimed) search. Otherwise half of the runs crash a host right
     /// after one of its sends, file operations or marks, and the others have a random schedule. The
     /// search stops at the first failure and shrinks it. The result is the same each time. It uses
-    /// the first 16 [seeds](Self::seeds).
+    /// the first 16 [seeds](Self::seeds). A long search prints its progress to stderr every 10 s.
     ///
     /// ```no_run
     /// # use aftermath_sim as aftermath;
@@ -231,7 +232,8 @@ impl ServiceScenario {
             Budget { runs, shrink_runs, seeds, jobs: threads, is_aimed, lets_clients_vanish };
         let mut findings = Vec::new();
         for case in &scenario.services {
-            match explore(&scenario, case, &budget) {
+            let progress = Progress::new(case.config.label().to_string(), runs);
+            match explore(&scenario, case, &budget, &|| progress.count_run()) {
                 Ok(found) => findings.push(found),
                 Err(why) => panic!("cannot explore {}: {why}", case.config.label()),
             }
