@@ -80,8 +80,6 @@ class Bug:
     summary: str
     affected: str
     fixed: str
-    # Whether the bug was chosen only after the search had been tuned.
-    held_out: bool
     signatures: list[Signature]
     # The cases of the scenario to search, if the bug is known to need one. By default, all.
     cases: list[str] = field(default_factory=list)

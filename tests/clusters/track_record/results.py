@@ -8,7 +8,7 @@ from bugs import Bug, Evidence, System
 from searches import Finding, Search, records_in
 
 # The share of the bugs that the aimed search should find.
-AIM_PERCENT = 70
+AIM_PERCENT = 90
 
 
 @dataclass(frozen=True)
@@ -20,25 +20,6 @@ class Time:
 
     def __str__(self) -> str:
         return f"{'> ' if self.is_lower_bound else ''}{self.seconds:,.0f} s"
-
-
-def median(times: list[Time]) -> Time:
-    """A search that found nothing counts as slower than any that found its bug."""
-    ordered = sorted(times, key=lambda time: (time.is_lower_bound, time.seconds))
-    middle = [ordered[(len(ordered) - 1) // 2], ordered[len(ordered) // 2]]
-    seconds = sum(time.seconds for time in middle) / 2
-    return Time(seconds, any(time.is_lower_bound for time in middle))
-
-
-def ratio(aimed: Time, blind: Time) -> str:
-    if aimed.is_lower_bound and blind.is_lower_bound:
-        return "unknown"
-    share = aimed.seconds / blind.seconds
-    if aimed.is_lower_bound:
-        return f"> {math.floor(share * 100) / 100:.2f}"
-    if blind.is_lower_bound:
-        return f"< {math.ceil(share * 100) / 100:.2f}"
-    return f"{share:.2f}"
 
 
 def evidence(search: Search, finding: Finding) -> Evidence:
@@ -73,7 +54,6 @@ class Trial:
     def __init__(self, bug: Bug, out: Path) -> None:
         self.bug = bug
         self.aimed = Search(out / bug.name / "aimed")
-        self.blind = Search(out / bug.name / "blind")
         self.fixed = Search(out / bug.name / "fixed")
         # The fixed version under the faults of the finding.
         self.schedule = out / bug.name / "schedule"
@@ -147,36 +127,14 @@ def print_findings(system: System, search: Search, sought: Bug | None) -> None:
         print(f"- {search.campaign / finding.folder}: {symptoms}{likeness}")
 
 
-def print_medians(label: str, trials: list[Trial], budget_s: float) -> None:
-    """Compares the two searches on the bugs for which both have finished."""
-    aimed = []
-    blind = []
-    for trial in trials:
-        aimed_time = time_to_find(trial.bug, trial.aimed, budget_s)
-        blind_time = time_to_find(trial.bug, trial.blind, budget_s)
-        if aimed_time and blind_time:
-            aimed.append(aimed_time)
-            blind.append(blind_time)
-    if not aimed:
-        return
-    print(f"\n{label}: both searches have finished for {len(aimed)} of {len(trials)}.")
-    for name, times in [("aimed", aimed), ("blind", blind)]:
-        found = sum(not time.is_lower_bound for time in times)
-        print(f"- The {name} search found {found}, and its median is {median(times)}.")
-    print(f"- The ratio of the medians is {ratio(median(aimed), median(blind))}.")
-
-
 def print_trials(trials: list[Trial], budget_s: float, fixed_budget_s: float) -> None:
-    header = ["Bug", "Affected", "Fixed", "Cases", "Chosen", "Aimed", "Blind"]
-    header += ["Fixed, same faults", "Fixed, aimed"]
+    header = ["Bug", "Affected", "Fixed", "Cases", "Found after", "Fixed, same faults"]
+    header.append("Fixed, searched")
     rows = []
     for trial in trials:
         bug = trial.bug
         row = [f"[{bug.name}]({bug.link})", bug.affected, bug.fixed, ", ".join(bug.cases) or "all"]
-        row.append("after tuning" if bug.held_out else "before tuning")
-        row += [trial.search_cell(search, budget_s) for search in (trial.aimed, trial.blind)]
+        row.append(trial.search_cell(trial.aimed, budget_s))
         row += [trial.schedule_cell(), trial.fixed_cell(fixed_budget_s)]
         rows.append(row)
     print_table(header, rows)
-    print_medians("All bugs", trials, budget_s)
-    print_medians("Chosen after tuning", [trial for trial in trials if trial.bug.held_out], budget_s)

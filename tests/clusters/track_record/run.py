@@ -25,7 +25,7 @@ from results import (
 from searches import SEEDS_OF_A_SEARCH, Search, records_in, run_aftermath
 
 INSTALL = Path(__file__).resolve().with_name("install")
-PARTS = ["aimed", "blind", "fixed"]
+PARTS = ["aimed", "schedule", "fixed"]
 
 
 @dataclass(frozen=True)
@@ -34,7 +34,6 @@ class Target:
 
     system: str
     version: str
-    is_aimed: bool
     bug: Bug | None
 
 
@@ -55,7 +54,7 @@ def finish(search: Search, target: Target, budget_s: float, options: argparse.Na
         return
     install(target.system, target.version)
     file = search.folder / f"{target.system}.toml"
-    variants.write(variants.for_search(target.system, target.version, target.is_aimed), file)
+    variants.write(variants.for_search(target.system, target.version), file)
     seeds = f"{options.first_seed}..{options.first_seed + SEEDS_OF_A_SEARCH}"
     command = [options.aftermath, "campaign", file, "--seeds", seeds]
     for case in target.bug.cases if target.bug else []:
@@ -73,27 +72,24 @@ def run_fixed_on_schedule(trial: Trial, aftermath: Path) -> None:
     if records_in(trial.schedule):
         return
     bug = trial.bug
-    for search in (trial.aimed, trial.blind):
-        if finding := first_sighting(bug, search):
-            install(bug.system, bug.fixed)
-            found = search.campaign / finding.folder
-            file = trial.schedule / f"{bug.system}.toml"
-            variants.write(variants.read(found / "scenario.toml", bug.fixed), file)
-            log = trial.schedule / "run.log"
-            run_aftermath([aftermath, "run", file, "--out", trial.schedule], log)
-            return
+    if finding := first_sighting(bug, trial.aimed):
+        install(bug.system, bug.fixed)
+        found = trial.aimed.campaign / finding.folder
+        file = trial.schedule / f"{bug.system}.toml"
+        variants.write(variants.read(found / "scenario.toml", bug.fixed), file)
+        log = trial.schedule / "run.log"
+        run_aftermath([aftermath, "run", file, "--out", trial.schedule], log)
 
 
 def try_bug(trial: Trial, options: argparse.Namespace) -> None:
     bug = trial.bug
     parts = options.only or PARTS
     if "aimed" in parts:
-        finish(trial.aimed, Target(bug.system, bug.affected, True, bug), options.budget, options)
-    if "blind" in parts:
-        finish(trial.blind, Target(bug.system, bug.affected, False, bug), options.budget, options)
-    if "fixed" in parts:
+        finish(trial.aimed, Target(bug.system, bug.affected, bug), options.budget, options)
+    if "schedule" in parts:
         run_fixed_on_schedule(trial, options.aftermath)
-        finish(trial.fixed, Target(bug.system, bug.fixed, True, bug), options.fixed_budget, options)
+    if "fixed" in parts:
+        finish(trial.fixed, Target(bug.system, bug.fixed, bug), options.fixed_budget, options)
 
 
 def require_known(names: list[str], known: list[str]) -> None:
@@ -114,7 +110,7 @@ def benchmark(systems: dict[str, System], options: argparse.Namespace) -> int:
     print_trials(trials, options.budget, options.fixed_budget)
     print("\nOther broken runs, if any:")
     for trial in trials:
-        for search in (trial.aimed, trial.blind, trial.fixed):
+        for search in (trial.aimed, trial.fixed):
             print_findings(systems[trial.bug.system], search, trial.bug)
     if figure := figure_of(trials, options.budget):
         print(f"\n{figure}")
@@ -128,7 +124,7 @@ def hunt(systems: dict[str, System], options: argparse.Namespace) -> int:
     rows = []
     for system, search in zip(chosen, searches, strict=True):
         if not options.show:
-            finish(search, Target(system.name, system.newest, True, None), options.budget, options)
+            finish(search, Target(system.name, system.newest, None), options.budget, options)
         rows.append([system.name, system.newest, f"{search.progress.cpu_s:,.0f} s", runs_of(search)])
     print_table(["System", "Version", "CPU time", "Runs"], rows)
     print("\nBroken runs, if any:")
@@ -174,7 +170,13 @@ def parse_options() -> argparse.Namespace:
         default="5",
         help="the CPU time of the search of a fixed version; default: 5",
     )
-    parser.add_argument("--only", choices=PARTS, action="append", help="only this part; repeatable")
+    parser.add_argument(
+        "--only",
+        choices=PARTS,
+        action="append",
+        help="only the search of the affected version, the fixed version's run with the faults of "
+        "the finding, or the search of the fixed version; repeatable",
+    )
     parser.add_argument("--first-seed", metavar="N", type=int, default=0, help="needs its own OUT")
     parser.add_argument("--show", action="store_true", help="only print the results so far")
     return parser.parse_args()

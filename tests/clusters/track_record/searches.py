@@ -1,8 +1,7 @@
 """A campaign with a budget of CPU time, which can be interrupted and resumed.
 
-A campaign knows only limits of wall-clock time, so it is run in slices. It makes one run at a time,
-and in a deterministic run one thread runs at a time, so a slice takes about as much CPU time as
-wall-clock time at most. Each slice ends at a broken run, which gives that run its time.
+The campaign is run in slices, and makes one run at a time. Each slice ends at a broken run, which
+gives that run its time.
 """
 
 import json
@@ -115,7 +114,7 @@ class Search:
         """Goes on until a run breaks, or for a part of the budget that is left."""
         left_s = math.ceil(budget_s - self.progress.cpu_s)
         limit_s = min(max(left_s, SHORTEST_SLICE_S), LONGEST_SLICE_S)
-        options = ["--fail-fast", "--shrink", "0", "--jobs", "1", "--time-limit", f"{limit_s}s"]
+        options = ["--fail-fast", "--shrink", "0", "--jobs", "1", "--cpu-limit", f"{limit_s}s"]
         self.progress.slice_began = time.time()
         self.store()
         before_s = children_cpu_s()

@@ -9,7 +9,7 @@ from pathlib import Path
 
 import variants
 from bugs import Bug, Evidence, Signature, read_systems
-from results import Time, Trial, figure_of, median, ratio, time_to_find
+from results import Time, Trial, figure_of, time_to_find
 from searches import Search
 
 BUG = Bug(
@@ -19,7 +19,6 @@ BUG = Bug(
     summary="",
     affected="1",
     fixed="2",
-    held_out=False,
     signatures=[Signature(symptoms=["lost"], faults=["power-loss"], log=["^torn"], not_log=["full"])],
     cases=["three"],
 )
@@ -46,7 +45,7 @@ def add_run(campaign: Path, seed: int, anomaly: str | None, case: str = "three")
 class Tables(unittest.TestCase):
     def test_every_bug_has_a_scenario_with_its_cases(self) -> None:
         for system in read_systems():
-            scenario = variants.for_search(system.name, system.newest, is_aimed=True)
+            scenario = variants.for_search(system.name, system.newest)
             cases = {case["name"] for case in scenario.get("case", [])}
             for bug in system.bugs:
                 self.assertLessEqual(set(bug.cases), cases, bug.name)
@@ -54,7 +53,7 @@ class Tables(unittest.TestCase):
 
     def test_a_written_scenario_reads_back_the_same(self) -> None:
         for system in read_systems():
-            scenario = variants.for_search(system.name, "1.2.3", is_aimed=False)
+            scenario = variants.for_search(system.name, "1.2.3")
             self.assertEqual(tomllib.loads(f"all = {variants.toml_of(scenario)}")["all"], scenario)
 
     def test_a_run_must_meet_every_condition_of_a_signature(self) -> None:
@@ -109,7 +108,7 @@ class Searches(unittest.TestCase):
         for trial in trials[6:]:
             add_run(trial.aimed.campaign, 0, None)
             trial.aimed.account(60)
-        line = "figure: aimed search, bugs found of 10 = 6; aim >= 7; margin 1"
+        line = "figure: aimed search, bugs found of 10 = 6; aim >= 9; margin 1"
         self.assertEqual(figure_of(trials, 60), line)
 
     def test_a_fixed_version_can_show_the_bug_although_the_case_has_lost_its_name(self) -> None:
@@ -117,19 +116,6 @@ class Searches(unittest.TestCase):
         self.assertEqual(trial.schedule_cell(), "not run")
         add_run(trial.schedule, 0, "lost", case="base")
         self.assertTrue(trial.fixed_shows_bug())
-
-
-class Medians(unittest.TestCase):
-    def test_a_median_among_the_bugs_that_were_not_found_is_a_bound(self) -> None:
-        missed = Time(1200, is_lower_bound=True)
-        fast = Time(100, is_lower_bound=False)
-        slow = Time(300, is_lower_bound=False)
-        self.assertEqual(median([missed, slow, fast]), slow)
-        self.assertEqual(median([missed, slow, missed, fast]), Time(750, is_lower_bound=True))
-        self.assertEqual(ratio(fast, slow), "0.33")
-        self.assertEqual(ratio(fast, missed), "< 0.09")
-        self.assertEqual(ratio(missed, slow), "> 4.00")
-        self.assertEqual(ratio(missed, missed), "unknown")
 
 
 if __name__ == "__main__":

@@ -1,4 +1,4 @@
-"""Writes a scenario for one version of its server, and for the aimed or the blind search."""
+"""Writes a scenario for one version of its server."""
 
 import json
 import tomllib
@@ -6,24 +6,6 @@ from pathlib import Path
 from typing import Any
 
 SCENARIOS = Path(__file__).resolve().with_name("scenarios")
-
-# What the blind swarm gets unless its scenario says otherwise. By default it has only four faults
-# and none of the disk, and would miss some bugs for that reason alone.
-BLIND_SWARM = {
-    "kinds": [
-        "process-crash",
-        "process-stop",
-        "pause",
-        "partition",
-        "partition-bridge",
-        "partition-ring",
-        "slow-link",
-        "message-loss",
-        "power-loss",
-        "storage-slow",
-    ],
-    "most": 12,
-}
 
 
 def toml_of(value: Any) -> str:
@@ -52,11 +34,7 @@ def write(scenario: dict[str, Any], file: Path) -> None:
     file.write_text("".join(lines))
 
 
-def for_search(system: str, version: str, is_aimed: bool) -> dict[str, Any]:
+def for_search(system: str, version: str) -> dict[str, Any]:
     scenario = read(SCENARIOS / f"{system}.toml", version)
-    swarm = scenario["faults"]["swarm"]
-    if is_aimed:
-        swarm["aimed"] = True
-    else:
-        scenario["faults"]["swarm"] = {**BLIND_SWARM, **swarm}
+    scenario["faults"]["swarm"]["aimed"] = True
     return scenario
