@@ -163,7 +163,8 @@ pub struct Run {
     /// anyway for `workload.single_leader`, or if `expect` has `split_brain`.
     pub observe_leaders: bool,
     /// The faults after which a cluster needs manual intervention to serve again. A deterministic
-    /// run that stays down after such faults is inconclusive instead of broken.
+    /// run that stays down after such faults is inconclusive instead of broken. With "to-rejoin",
+    /// that goes only for a single node that stays down.
     pub needs_operator: NeedsOperator,
     /// The programs or files that a cluster needs, each with how to install it.
     pub needs: BTreeMap<String, String>,
