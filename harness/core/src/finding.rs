@@ -25,6 +25,9 @@ pub struct Archiving {
     pub disks: Option<PathBuf>,
     /// The machine that the programs see in place of this one.
     pub origin: Option<Origin>,
+    /// Whether a power loss at a step keeps only what was synced with every seed, as it did in the
+    /// release that made the archive.
+    pub has_one_outcome_at_steps: bool,
 }
 
 /// The paths and variables that a run takes from its user.

@@ -35,6 +35,9 @@ pub struct Manifest {
     pub other_files: Vec<PathBuf>,
     /// The variables, settings and files in which secrets were replaced.
     pub masked: Vec<String>,
+    /// Whether the seed has chosen the outcome of a power loss at a step. Earlier releases lack this.
+    #[serde(default)]
+    pub outcomes_in_turn: bool,
 }
 
 /// An installation such as `$HERE/.tools`.

@@ -132,6 +132,7 @@ pub fn pack(packing: &Packing) -> Result<Packed, PackError> {
         programs: inventory.programs(&top.join(FILES_FOLDER))?,
         other_files: inventory.other_files.iter().cloned().collect(),
         masked,
+        outcomes_in_turn: true,
     };
 
     let disks = top.join(DISKS_FOLDER);
@@ -204,7 +205,7 @@ fn run_trial(
     let mut scenario = scenario.map_err(|errors| errors.to_string())?;
     scenario.services[0].config.charges = EarlierCharges::of_run(original).into();
     let origin = Setup::new(manifest, folder, &[])?.origin();
-    let archiving = Archiving { footprint: None, disks: Some(disks), origin: Some(origin) };
+    let archiving = Archiving { disks: Some(disks), origin: Some(origin), ..Archiving::default() };
     let id = RunId { seed: packing.id.seed, stratum: None };
     let trial = run(&scenario, &scenario.services[0], id, archiving)?;
     if Signature::of(&trial.record).is_some_and(|shown| violation.is_shown_by(&shown)) {

@@ -5,7 +5,7 @@ use super::instants::{Instants, Ordinal, each_with_instant, with_instants};
 use super::workload::{instants, payloads};
 use aftermath_core::cluster::{FOLLOWER, LEADER};
 use aftermath_core::computing::Charging;
-use aftermath_core::faults::{Effect, FaultSettings, Keeps};
+use aftermath_core::faults::Effect;
 use aftermath_core::hosts::{HostAt, HostFault, HostPlace, HostsPlan, Input, PointKind};
 use aftermath_core::seed::Seed;
 use aftermath_core::workload::{Workload, WorkloadPlan};
@@ -108,16 +108,6 @@ pub fn workload_run(
 
 /// The faults of a run, one for each host or link and for each repetition. `hosts` resolves the
 /// name of a target.
-/// The settings of a fault in the run of a seed. A power loss at a step gets its outcome here, so
-/// that a scenario which is written for the run keeps it when other faults are removed.
-fn settings_of(fault: &FaultConfig, seed: Seed) -> FaultSettings {
-    let mut settings = fault.settings.clone();
-    if matches!(fault.at, FaultAt::Step { .. }) && settings.keeps().is_none() {
-        settings.set_keeps(Keeps::in_turn(seed.0));
-    }
-    settings
-}
-
 fn faults(
     config: &ServiceConfig,
     seed: Seed,
@@ -140,7 +130,7 @@ fn faults(
                 // the fault waits for a step.
                 let follows = nth > 0 && (config.cluster.is_none() || instant == Nanos::MAX);
                 let at = if follows { HostAt::After(0) } else { at(config, fault, instant) };
-                let settings = settings_of(fault, seed);
+                let settings = fault.settings.clone();
                 let for_ns = fault.for_ns;
                 let draws = fault.draws.map(|first| first + nth as u64);
                 faults.push(HostFault { settings, place, at, for_ns, is_optional, draws });
@@ -157,7 +147,7 @@ pub fn settled_service(config: &ServiceConfig, seed: Seed, stratum: u32) -> Vec<
         // Only the same plan gives the same run, so the faults keep their order.
         return each_with_instant(&config.faults, instants)
             .into_iter()
-            .map(|(_, fault)| FaultConfig { settings: settings_of(&fault, seed), ..fault })
+            .map(|(_, fault)| fault)
             .collect();
     }
     with_instants(&config.faults, instants)

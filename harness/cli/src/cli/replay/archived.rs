@@ -13,14 +13,13 @@ use crate::finding::{
 };
 use aftermath_core::Registry;
 use aftermath_core::computing::CHARGES_FILE;
-use aftermath_core::faults::Keeps;
 use aftermath_core::finding::Archiving;
 use aftermath_record::record::{Record, Status};
 use aftermath_record::words::{self, plural};
 use aftermath_runner::judge::record::{RunId, quote};
 use aftermath_runner::judge::signature::Signature;
 use aftermath_runner::subject::workload::WorkloadSubject;
-use aftermath_scenario::config::{FaultAt, Scenario, ServiceCase};
+use aftermath_scenario::config::{Scenario, ServiceCase};
 use std::fs;
 use std::io::{self, IsTerminal};
 use std::path::{Path, PathBuf};
@@ -74,11 +73,14 @@ pub fn replay(args: &ReplayArgs, registry: &Registry, version: &str) -> Result<E
     ask_for_trust(args, &folder)?;
 
     let scenario = &mut load(&[folder.join(SCENARIO_FILE)], &[], registry)?[0];
-    keep_released_outcomes(scenario);
     if folder.join(CHARGES_FILE).exists() {
         charges::apply(&folder.join(CHARGES_FILE), scenario)?;
     }
-    let archiving = Archiving { origin: Some(setup.origin()), ..Archiving::default() };
+    let archiving = Archiving {
+        origin: Some(setup.origin()),
+        has_one_outcome_at_steps: !manifest.outcomes_in_turn,
+        ..Archiving::default()
+    };
     let case = &with_archiving(only_case(scenario).map_err(in_archive)?, registry, archiving);
     let subject = WorkloadSubject::of(scenario, case).expect("a cluster has a workload");
     let id = RunId { seed: args.run.seed.unwrap_or(finding.record.run.seed), stratum: None };
@@ -98,16 +100,6 @@ pub fn replay(args: &ReplayArgs, registry: &Registry, version: &str) -> Result<E
         Format::Json => complain(&conclusion),
     }
     Ok(output.exit(exit))
-}
-
-/// An archive names the outcome of each power loss at a step, unless it is from a release in which
-/// that was always the same.
-fn keep_released_outcomes(scenario: &mut Scenario) {
-    for fault in scenario.services.iter_mut().flat_map(|case| &mut case.config.faults) {
-        if matches!(fault.at, FaultAt::Step { .. }) && fault.settings.keeps().is_none() {
-            fault.settings.set_keeps(Keeps::Synced);
-        }
-    }
 }
 
 /// An archive has one run, so the options that choose among several are mistakes.

@@ -9,6 +9,8 @@ use crate::cluster::node::traced_fault::TracedFault;
 use crate::disk::{Model, Remains, Unsynced};
 use crate::error::Result;
 use crate::os::text::printable;
+use aftermath_core::faults::Keeps;
+use aftermath_core::hosts::HostAt;
 use aftermath_core::workload::Setback;
 use std::path::PathBuf;
 
@@ -180,10 +182,18 @@ pub fn after_crash(loss: Loss, target: &Target) -> Result<()> {
 
 fn choose_remains(model: Model, target: &Target) -> Remains {
     let plan = &target.run.plan;
-    if let (Model::Ext4, Some(keeps)) = (model, target.settings().keeps()) {
-        return Remains::chosen(keeps);
+    let is_at_step = matches!(plan.faults[target.fault].at, HostAt::Step { .. });
+    match (model, target.settings().keeps()) {
+        (Model::Ext4, Some(keeps)) => Remains::chosen(keeps),
+        (Model::Ext4, None) if is_at_step && target.run.spec.archiving.has_one_outcome_at_steps => {
+            Remains::SYNCED
+        }
+        // The findings of sweeps have seed 0, and count on its outcome on whichever node.
+        (Model::Ext4, None) if is_at_step => Remains::chosen(Keeps::in_turn(plan.seed)),
+        (Model::Ext4, None) | (Model::Harsh, _) => {
+            Remains::of_seed(plan.seed, target.fault + target.node.host.number, model)
+        }
     }
-    Remains::of_seed(plan.seed, target.fault + target.node.host.number, model)
 }
 
 /// Names the synced files that are lost with the node's memory. The server has done nothing wrong
