@@ -5,11 +5,12 @@
 //!
 //! | the node | it is back when |
 //! |---|---|
-//! | has exited at most once since the healing | its probe succeeds |
-//! | has failed several times since | its probe succeeds, and it has run for a minute |
+//! | has not failed since the healing | its probe succeeds |
+//! | has exited with an error since | its probe succeeds, and it has run for a minute |
 
 use super::{operator, outage};
 use crate::cluster::node::Node;
+use crate::cluster::node::setup::await_ready;
 use crate::cluster::run::Run;
 use crate::cluster::threads::{in_parallel, sleep_until};
 use aftermath_core::workload::{Absence, LongOutage, LostNode};
@@ -17,9 +18,6 @@ use std::time::{Duration, Instant};
 
 const FIRST_PAUSE: Duration = Duration::from_millis(250);
 const LONGEST_PAUSE: Duration = Duration::from_secs(30);
-
-/// A node that has exited so often since the healing may be in a crash loop.
-const EXITS_OF_A_LOOP: u64 = 2;
 
 /// Waits for the nodes that were not ready at the last check, or that keep failing, and records what
 /// became of them. Returns whether it has waited. It waits once in a run, and never in real time or
@@ -37,7 +35,8 @@ pub fn wait_out(run: &Run) -> bool {
     if absent.is_empty() || run.recorded.lock().absence.is_some() {
         return false;
     }
-    if let Some(why) = operator::why_needed_to_rejoin(run) {
+    // A node that is ready may have failed only once, and the wait is then short.
+    if let Some(why) = operator::why_needed_to_rejoin(run).filter(|_| !not_ready.is_empty()) {
         run.recorded.lock().absence = Some(Absence::Excused(why));
         return false;
     }
@@ -50,13 +49,30 @@ pub fn wait_out(run: &Run) -> bool {
     let mut recorded = run.recorded.lock();
     recorded.not_ready = lost.iter().map(|node| node.name.clone()).collect();
     recorded.absence = match excuse {
-        Some(why) => Some(Absence::Excused(why)),
-        None if !lost.is_empty() => Some(Absence::Permanent(lost)),
         // A node that only took some attempts to start was ready in time.
-        None if not_ready.is_empty() => None,
-        None => Some(Absence::Ended { nodes: not_ready, at_ns: run.now_ns() }),
+        _ if lost.is_empty() && not_ready.is_empty() => None,
+        Some(why) if !lost.is_empty() => Some(Absence::Excused(why)),
+        None if !lost.is_empty() => Some(Absence::Permanent(lost)),
+        Some(_) | None => Some(Absence::Ended { nodes: not_ready, at_ns: run.now_ns() }),
     };
     true
+}
+
+/// Gives the lost nodes a last chance after the final write. No client wrote during the wait, and a
+/// node may catch up only with the next write.
+pub fn check_again(run: &Run) {
+    let Some(Absence::Permanent(mut lost)) = run.recorded.lock().absence.clone() else { return };
+    let names: Vec<String> = lost.iter().map(|node| node.name.clone()).collect();
+    let is_running =
+        |node: &&Node| lost.iter().any(|it| it.name == node.name() && it.exits.is_none());
+    let deadline = run.instant(run.now_ns() + run.plan.drain_ns);
+    let not_ready = await_ready(run.nodes.iter().filter(is_running), deadline);
+    lost.retain(|node| node.exits.is_some() || not_ready.contains(&node.name));
+    run.recorded.lock().absence = Some(if lost.is_empty() {
+        Absence::Ended { nodes: names, at_ns: run.now_ns() }
+    } else {
+        Absence::Permanent(lost)
+    });
 }
 
 /// Waits until a node is back or is down for good. Returns it if neither has happened by `until`.
@@ -92,11 +108,11 @@ fn is_back_by(node: &Node, healed: Instant, until: Instant) -> bool {
     true
 }
 
-/// How often a node has exited since the healing, if it keeps failing and has not run stably since.
+/// How often a node has exited since the healing, if it has failed and not run stably since.
 fn exits_in_loop(node: &Node, healed: Instant) -> Option<u64> {
     let lives = node.lives();
     let ends = lives.iter().filter_map(|life| life.until.get());
     let exits = ends.filter(|end| **end > healed).count() as u64;
-    let is_looping = exits >= EXITS_OF_A_LOOP && node.failures_in_a_row() > 0;
+    let is_looping = exits > 0 && node.failures_in_a_row() > 0;
     (is_looping && node.is_expected_up()).then_some(exits)
 }

@@ -62,7 +62,8 @@ fn drain(run: &Run, mut settled_ns: u64) -> Result<bool> {
     let drain_ns = run.plan.drain_ns;
     await_nodes(run, run.instant(settled_ns + drain_ns));
     // A node that is back late may have lost writes too, so the reads come after the wait.
-    if absence::wait_out(run) {
+    let are_all_ready = run.recorded.lock().not_ready.is_empty();
+    if !are_all_ready && absence::wait_out(run) {
         settled_ns = run.now_ns();
     }
     let deadline = run.instant(settled_ns + drain_ns);
@@ -70,7 +71,11 @@ fn drain(run: &Run, mut settled_ns: u64) -> Result<bool> {
 
     // If the waiting has used up the time, the reads still get a third of it.
     let start_ns = settled_ns.max(run.now_ns().saturating_sub(drain_ns - drain_ns / 3));
-    let first = match write_and_read(run, start_ns)? {
+    let reached = write_and_read(run, start_ns)?;
+    if !matches!(reached, Reached::Nothing) {
+        absence::check_again(run);
+    }
+    let first = match reached {
         Reached::Nothing => return Ok(false),
         Reached::Write => return Ok(true),
         Reached::Read(client) => client,
@@ -83,7 +88,7 @@ fn drain(run: &Run, mut settled_ns: u64) -> Result<bool> {
         let shows = reads::shows_duplicates(run, first)?;
         run.recorded.lock().hides_duplicates = shows != Some(true);
     }
-    // A node that was ready before the reads may have failed since.
+    // A node that was ready before the reads may have failed since, or may be in a crash loop.
     if run.recorded.lock().not_ready.is_empty() {
         await_nodes(run, deadline.max(run.instant(run.now_ns() + drain_ns / 6)));
         absence::wait_out(run);

@@ -84,6 +84,8 @@ pub fn a_node_that_is_late_or_may_need_an_operator_is_inconclusive() {
     for (case, reason) in [
         ("slow", "n2 did not get ready within `drain_within`"),
         ("declared", "the scenario says so"),
+        ("declared-crash-loop", "the scenario says so"),
+        ("waits-for-a-write", "n2 did not get ready within `drain_within`"),
         ("lost-disk", "the disk of n2"),
         ("probe-with-a-limit", "without faults the same node"),
     ] {
