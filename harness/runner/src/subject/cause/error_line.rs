@@ -10,8 +10,10 @@ use serde_json::Value;
 const NOTE: &str = "[aftermath] ";
 const RESTART: &str = "[aftermath] restarted\n";
 
-/// An error is looked for among so many of the last lines of a start.
+/// An error is looked for among so many of the last lines of a running node, without stack traces.
 const LINES_MAX: usize = 2_000;
+/// The same for a node that has exited. An earlier error is one that it has survived.
+const LINES_BEFORE_EXIT: usize = 10;
 
 const FATAL_WORDS: [&str; 6] = ["panic", "panicked", "fatal", "ftl", "crit", "critical"];
 const ERROR_WORDS: [&str; 11] = [
@@ -31,7 +33,7 @@ const ERROR_WORDS: [&str; 11] = [
 /// What has become of a node.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Ending {
-    /// Its last words count even if they do not look like an error.
+    /// Its last words count even if they do not look like an error, unless a signal has ended it.
     Exited,
     Running,
 }
@@ -54,20 +56,31 @@ pub fn last(log: &str, ending: Ending) -> Option<String> {
         Ending::Exited => starts.clone().take(2).find(has_exit).or_else(|| starts.next())?,
         Ending::Running => starts.next()?,
     };
-    let mut best: Option<(Severity, String)> = None;
-    for line in start.lines().rev().take(LINES_MAX) {
-        let line = without_colours(line);
+    let mut lines: Vec<String> = Vec::new();
+    for line in start.lines().map(without_colours) {
         if line.trim().is_empty() || line.starts_with(NOTE) || is_of_stack_trace(&line) {
             continue;
         }
-        let (level, text) = level_and_text(&line);
+        match lines.last_mut() {
+            // Rust prints the message of a panic in the line after its place.
+            Some(place) if place.contains("panicked at") && place.ends_with(':') => {
+                *place += &format!(" {line}");
+            }
+            _ => lines.push(line.into_owned()),
+        }
+    }
+    let lines_max = if ending == Ending::Exited { LINES_BEFORE_EXIT } else { LINES_MAX };
+    let mut best: Option<(Severity, String)> = None;
+    for line in lines.iter().rev().take(lines_max) {
+        let (level, text) = level_and_text(line);
         let severity = severity(&format!("{level} {text}"));
         if best.as_ref().is_none_or(|(most, _)| severity > *most) {
             best = Some((severity, text));
         }
     }
     let (severity, text) = best?;
-    (severity > Severity::Plain || ending == Ending::Exited).then(|| printable(&text))
+    let has_chosen_to_exit = ending == Ending::Exited && !start.contains(&ends[1]);
+    (severity > Severity::Plain || has_chosen_to_exit).then(|| printable(&text))
 }
 
 /// Go does not indent the functions of a stack trace: `main.serve({0xc000010000, 0x3})`.
@@ -149,6 +162,13 @@ mod tests {
             "[FTL] Can't start: snapshot corrupt",
         ];
         assert_eq!(found, expected);
+    }
+
+    #[test]
+    fn a_panic_has_its_message_and_a_silent_crash_has_no_error() {
+        let rust = "thread 'main' panicked at src/wal.rs:10:5:\nbad checksum\n";
+        assert!(last(rust, Ending::Exited).unwrap().ends_with("wal.rs:10:5: bad checksum"));
+        assert_eq!(last("Ready\n[aftermath] was killed by signal 11\n", Ending::Exited), None);
     }
 
     #[test]

@@ -54,6 +54,12 @@ fn suspects(run: &Recorded) -> Vec<Suspect<'_>> {
         suspects.push(Suspect { node: &end.host, ending: Ending::Exited, failed_by_ns: end.at });
     }
     if let Some(Absence::Permanent(lost)) = &run.absence {
+        // A probe may ask for the whole cluster, so that sound nodes are not ready either.
+        let was_hit = |name: &str| {
+            run.faults.iter().any(|fault| fault.place.split(", ").any(|node| node == name))
+        };
+        let mut lost = Vec::from_iter(lost);
+        lost.sort_by_key(|node| (node.exits.is_none(), !was_hit(&node.name)));
         for node in lost {
             let ending = if node.exits.is_some() { Ending::Exited } else { Ending::Running };
             suspects.push(Suspect { node: &node.name, ending, failed_by_ns: u64::MAX });
@@ -71,9 +77,10 @@ fn suspects(run: &Recorded) -> Vec<Suspect<'_>> {
 fn last_error(suspect: &Suspect, run: &Recorded, secrets: &Secrets) -> Option<LastError> {
     let file = format!("{}.log", suspect.node);
     let (_, log) = run.logs.iter().find(|(name, _)| *name == file)?;
-    // A secret is no longer recognised once its line has been cut.
     let log = secrets.mask(&String::from_utf8_lossy(log));
-    let line = error_line::last(&log, suspect.ending)?;
+    // A structured line may have had a secret in an escaped form. Once the line has been cut, that
+    // would no longer be recognised.
+    let line = secrets.mask(&error_line::last(&log, suspect.ending)?);
     Some(LastError { node: suspect.node.to_string(), kind: kind_of(&line)?, line: shorten(line) })
 }
 
