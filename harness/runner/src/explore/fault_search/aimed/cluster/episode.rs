@@ -129,7 +129,10 @@ impl Episode {
     /// positions, by which they draw their random numbers.
     pub fn cut_after(&mut self, at_ns: Nanos) {
         let kept = self.starts().iter().rposition(|start| start.earliest_ns <= at_ns);
-        self.faults.truncate(kept.map_or(0, |last| last + 1));
+        let removed = self.faults.split_off(kept.map_or(0, |last| last + 1));
+        if removed.iter().any(|fault| matches!(fault.at, FaultAt::Step { .. })) {
+            self.aim = None;
+        }
         self.bursts.retain(|burst| burst.at_ns <= at_ns);
     }
 
