@@ -192,12 +192,11 @@ impl Planner<'_> {
         }
     }
 
-    /// Lets the client of one request vanish, and then those of all requests. The nodes of a service
-    /// vanish anyway when they lose power.
+    /// Lets the client of one request vanish. Many at once could keep a correct server busy with its
+    /// timeouts for longer than a run waits. The nodes of a service vanish anyway when they lose power.
     fn add_vanishing(&mut self, route: &Route) {
-        let settings = FaultSettings::vanishing();
-        let longest = if self.run.has_source { LONGEST } else { LONGEST_FOR_CLIENTS };
-        let all = self.lasting(&settings, &route.place, &route.requests, longest);
+        let brief =
+            self.lasting(&FaultSettings::vanishing(), &route.place, &route.requests, MILLISECOND);
         let start = self.start(&route.requests);
         let later = route.requests.iter().filter(|request| request.sent_at >= start);
         // A server holds something else for a client that has said nothing yet than for one that it
@@ -205,10 +204,9 @@ impl Planner<'_> {
         for is_first in [true, false] {
             if let Some(request) = later.clone().find(|request| request.is_first == is_first) {
                 let at = FaultAt::Instant(Time(request.sent_at));
-                self.single.push((0, FaultConfig { at, for_ns: Some(MILLISECOND), ..all.clone() }));
+                self.single.push((0, FaultConfig { at, ..brief.clone() }));
             }
         }
-        self.repeated.push((Self::OTHER_RANK, all));
     }
 
     /// The start of a long fault. It spares the first request, so that the run shows a service
