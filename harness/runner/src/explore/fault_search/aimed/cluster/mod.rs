@@ -183,7 +183,7 @@ impl Aimer {
     pub fn plan(&mut self, seed: u64) -> Result<PlannedRun, String> {
         let draw = &mut Seed(seed).stream("swarm/aimed");
         let (swarm, spec) = (Arc::clone(&self.swarm), Arc::clone(&self.spec));
-        let tempo = &mut Tempo::draw(&swarm, &spec, draw)?;
+        let tempo = &mut Tempo::draw(&swarm, &spec, self.settle_ns(), draw)?;
         tempo.keep_only(|kind| self.suspects.is_kept(kind, draw));
         self.planned += 1;
         if self.planned == 1 {
@@ -381,6 +381,15 @@ impl Aimer {
                 self.traps.offer(aim, group, weight, trap, draw);
             }
         }
+    }
+
+    /// A little more than the slowest of the latest recoveries, but at most a quarter of the time for
+    /// faults. A client may need its whole timeout to notice a loss of power.
+    fn settle_ns(&self) -> Nanos {
+        let span = self.swarm.span();
+        let most_ns = (span.end - span.start) / 4;
+        let slowest_ns = self.recoveries_ns.iter().copied().max().unwrap_or(most_ns);
+        (slowest_ns + most_ns / 8).min(most_ns)
     }
 
     /// The median of the latest recoveries, within bounds that leave room for several episodes.

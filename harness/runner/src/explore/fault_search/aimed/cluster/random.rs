@@ -56,12 +56,19 @@ pub struct Tempo<'a> {
     /// The names of the swarm's kinds that this run does without.
     left_out: BTreeSet<&'static str>,
     longest_ns: Nanos,
+    /// The time after a fault by which the clients have most likely been served again.
+    pub settle_ns: Nanos,
 }
 
 impl<'a> Tempo<'a> {
     /// # Errors
     /// If one of the swarm's `targets` matches nothing.
-    pub fn draw(swarm: &'a Swarm, spec: &'a ClusterSpec, draw: &mut Draw) -> Result<Self, String> {
+    pub fn draw(
+        swarm: &'a Swarm,
+        spec: &'a ClusterSpec,
+        settle_ns: Nanos,
+        draw: &mut Draw,
+    ) -> Result<Self, String> {
         let mut cluster = Cluster::new(swarm, spec)?;
         cluster.on_all_nodes = ON_ALL_NODES;
         let mut kinds = Vec::new();
@@ -71,7 +78,7 @@ impl<'a> Tempo<'a> {
         let span = swarm.span();
         let share = pick(draw, &TEMPOS).copied().unwrap_or(1);
         let longest_ns = ((span.end - span.start) / share).clamp(LONGEST_MIN_NS, LONGEST_MAX_NS);
-        Ok(Tempo { swarm, spec, cluster, kinds, left_out: BTreeSet::new(), longest_ns })
+        Ok(Tempo { swarm, spec, cluster, kinds, left_out: BTreeSet::new(), longest_ns, settle_ns })
     }
 
     /// Leaves only some of the kinds, as a swarm does, so that these meet each other often.

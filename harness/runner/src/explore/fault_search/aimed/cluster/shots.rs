@@ -64,7 +64,7 @@ fn weight_of_outcome(keeps: Keeps, sighting: &Sighting) -> u64 {
     match keeps {
         // A rename says that a file is complete, so a recovery trusts it.
         Keeps::Names if sighting.step.starts_with("rename ") => 16,
-        Keeps::Torn => 4,
+        Keeps::Torn => 8,
         Keeps::Names | Keeps::Pages | Keeps::Synced | Keeps::Everything => 1,
     }
 }
@@ -176,6 +176,9 @@ fn faults_at(
     }
     let mut faults = tempo.stagger(fault, draw);
     faults.extend(crash);
+    if matches!(sighting.keeps, Some(Keeps::Torn | Keeps::Pages)) {
+        faults.extend(crash_after_recovery(&faults, tempo, draw));
+    }
     Some(faults)
 }
 
@@ -236,11 +239,26 @@ fn is_on_named_node(fault: &FaultConfig, tempo: &Tempo) -> bool {
     fault.place.targets().iter().all(|target| tempo.spec.has_name(&target.operator))
 }
 
-/// A crash or a power loss of the node whose thread is stalled, if the swarm has such a kind.
+/// A crash of the node whose thread is stalled.
 fn crash_during(stall_ns: Nanos, tempo: &Tempo, draw: &mut Draw) -> Option<FaultConfig> {
+    crash_after(between(stall_ns / 2, stall_ns - MILLISECOND, draw), tempo, draw)
+}
+
+/// A second crash once a node has recovered from these faults and has served again. A recovery that
+/// mends a torn file badly does harm only to later writes, and only the next recovery shows that.
+fn crash_after_recovery(
+    faults: &[FaultConfig],
+    tempo: &Tempo,
+    draw: &mut Draw,
+) -> Option<FaultConfig> {
+    let down_ns = faults.iter().filter_map(|fault| fault.for_ns).max()?;
+    crash_after((down_ns + tempo.settle_ns).next_multiple_of(MILLISECOND), tempo, draw)
+}
+
+/// A crash or a power loss of the step's node, if the swarm has such a kind.
+fn crash_after(after_ns: Nanos, tempo: &Tempo, draw: &mut Draw) -> Option<FaultConfig> {
     let mut kinds = tempo.swarm.kinds();
     kinds.retain(|kind| ["process-crash", "power-loss"].contains(&kind.name));
     let kind = kinds.get(draw.below(kinds.len() as u64) as usize)?;
-    let after = Time(between(stall_ns / 2, stall_ns - MILLISECOND, draw));
-    tempo.fault(kind, host(STEP_NODE), FaultAt::After { after }, draw)
+    tempo.fault(kind, host(STEP_NODE), FaultAt::After { after: Time(after_ns) }, draw)
 }
