@@ -11,6 +11,7 @@
 //! | choose the style of a run, so that each style gets its share of the CPU time | `styles` |
 //! | choose the kinds of fault of a run, after runs have broken | `suspects` |
 //! | draw random episodes, or the few long faults of a blind swarm | `random` |
+//! | let nodes leave in turn, so that one of them must pass the data on | `handover` |
 //! | list the steps and kinds of log line that each episode of a run has shown | `sightings` |
 //! | rate the faults that could start at each, and add one to its episode | `shots` |
 //! | let faults wait for steps beside random episodes | `traps` |
@@ -18,6 +19,7 @@
 //! | put episodes in a row, within the limits of the swarm | `schedule` |
 
 mod episode;
+mod handover;
 mod random;
 mod replays;
 mod schedule;
@@ -34,13 +36,14 @@ pub use sightings::Sightings;
 
 use super::queue::Queues;
 use aftermath_core::cluster::ClusterSpec;
-use aftermath_core::faults::FaultEntry;
 use aftermath_core::seed::{Draw, Seed};
 use aftermath_scenario::config::Swarm;
 use aftermath_systems::protocol::Nanos;
 use episode::{DEPTH_MAX, Episode};
+use handover::Away;
 use random::Tempo;
 use replays::{PastRun, Replay};
+use shots::Shot;
 use sightings::{NTH_MAX, Sighting, StepKind};
 use std::collections::{BTreeSet, VecDeque};
 use std::mem;
@@ -50,9 +53,12 @@ use suspects::Suspects;
 use traps::Trap;
 
 /// The aims of consecutive episodes. One without candidates is skipped.
-const CYCLE: [Aim; 10] = {
+const CYCLE: [Aim; 12] = {
     use Aim::*;
-    [Outcome, Ordinary, File, LogLine, Novelty, File, LogLine, Ordinary, Message, Novelty]
+    [
+        Outcome, Ordinary, File, Handover, LogLine, Novelty, File, LogLine, Ordinary, Handover,
+        Message, Novelty,
+    ]
 };
 /// The aims of consecutive traps.
 const TRAP_CYCLE: [Aim; 7] = {
@@ -60,12 +66,19 @@ const TRAP_CYCLE: [Aim; 7] = {
     [Outcome, File, LogLine, Ordinary, File, LogLine, Message]
 };
 /// The aims of consecutive replays.
-const REPLAY_CYCLE: [Aim; 6] = {
+const REPLAY_CYCLE: [Aim; 8] = {
     use Aim::*;
-    [Outcome, File, File, LogLine, File, Ordinary]
+    [Outcome, File, Handover, File, LogLine, Handover, File, Ordinary]
 };
 /// One of so many runs with traps has only a few kinds of fault, for bugs that no aim expects.
 const NARROW: u64 = 2;
+/// One of so many runs with long faults is a relay, if the cluster has majorities.
+const RELAY: u64 = 3;
+/// An episode is repeated for a step only if that comes within one of so many parts of the time for
+/// faults, so that a run has room for several. Later steps are left to replays and traps.
+const EPISODE_PARTS: u64 = 4;
+/// The same for a handover, which needs two absences before it.
+const HANDOVER_PARTS: u64 = 2;
 /// An episode gets one variation for each new step that it has shown, but at most so many.
 const VARIATIONS_MAX: u64 = 6;
 /// The time between episodes follows so many of the latest recoveries.
@@ -89,13 +102,15 @@ enum Aim {
     Message,
     /// A change of a file after which a power loss can keep a part of what is unsynced.
     Outcome,
+    /// A change of a file while other nodes are away.
+    Handover,
     /// A variation of an episode that has shown something new.
     Novelty,
 }
 
 /// An episode of an earlier run, and what to add to it.
 enum Candidate {
-    Shot { base: Arc<Episode>, sighting: Arc<Sighting>, kind: &'static FaultEntry },
+    Shot { base: Arc<Episode>, shot: Shot },
     Variation(Arc<Episode>),
 }
 
@@ -259,7 +274,7 @@ impl Aimer {
         let mut rejections = 0;
         while rejections < REJECTIONS_MAX && schedule.has_room_for_overlay(swarm) {
             let Some(trap) = self.traps.next(draw, |_, trap, _| Some(trap)) else { break };
-            let group = shots::target(&trap.sighting, trap.kind).group;
+            let group = trap.0.target().group;
             if !self.suspects.is_kept(&group, draw) || !trap.set(&mut schedule, tempo, draw) {
                 rejections += 1;
             }
@@ -271,9 +286,10 @@ impl Aimer {
     fn replay(&mut self, tempo: &Tempo, draw: &mut Draw) -> Option<Schedule> {
         let Aimer { replays, started_groups, suspects, .. } = self;
         let mut build = |aim: Aim, replay: Replay, draw: &mut Draw| {
-            let group = shots::target(&replay.sighting, replay.kind).group;
-            // A fault at another point of the step may have found nothing to tear.
-            let is_open = aim == Aim::Outcome || !started_groups.contains(&group);
+            let group = replay.shot.target().group;
+            // A fault at another point of the step may have found nothing to tear or to hand over.
+            let is_open =
+                matches!(aim, Aim::Outcome | Aim::Handover) || !started_groups.contains(&group);
             if !is_open || !suspects.is_kept(&group, draw) {
                 return None;
             }
@@ -322,7 +338,9 @@ impl Aimer {
             }
         }
         for (number, (base, new)) in bases.iter().zip(&news).enumerate() {
-            if run.is_broken || !(1..DEPTH_MAX).contains(&base.depth()) {
+            // The one episode of a blind run fills the whole run.
+            let is_blind = planned.style == Style::Blind;
+            if run.is_broken || is_blind || !(1..DEPTH_MAX).contains(&base.depth()) {
                 continue;
             }
             let variations = VARIATIONS_MAX.min(*new);
@@ -357,28 +375,26 @@ impl Aimer {
         // Only a replay finds the one write in a hundred that crosses a page.
         let needs_replay = sighting.keeps.is_some() && sighting.nth > NTH_MAX;
         let is_shallow = base.until(sighting.at_ns).depth() < DEPTH_MAX;
-        for (kind, weight) in shots::rate(&sighting, &self.swarm) {
-            let group = shots::target(&sighting, kind).group;
+        let span = self.swarm.span();
+        let away = Away::at(&sighting, base, &self.spec);
+        for (shot, weight) in shots::rate(&sighting, away, &self.swarm) {
+            let aim = if shot.away.is_some() { Aim::Handover } else { aim };
+            let group = shot.target().group;
             if REPLAY_CYCLE.contains(&aim) {
-                let replay =
-                    Replay { run: Arc::clone(past), sighting: Arc::clone(&sighting), kind };
+                let replay = Replay { run: Arc::clone(past), shot: shot.clone() };
                 self.replays.offer(aim, group.clone(), weight, replay, draw);
             }
             if needs_replay {
                 continue;
             }
-            if is_shallow {
-                let shot = Candidate::Shot {
-                    base: Arc::clone(base),
-                    sighting: Arc::clone(&sighting),
-                    kind,
-                };
-                self.queues.offer(aim, group.clone(), weight, shot, draw);
+            let parts = if aim == Aim::Handover { HANDOVER_PARTS } else { EPISODE_PARTS };
+            if is_shallow && sighting.at_ns <= (span.end - span.start) / parts {
+                let candidate = Candidate::Shot { base: Arc::clone(base), shot: shot.clone() };
+                self.queues.offer(aim, group.clone(), weight, candidate, draw);
             }
             // A size that a message has had only once will hardly come again by chance.
-            if sighting.has_telling_name || sighting.nth > 1 {
-                let trap = Trap { sighting: Arc::clone(&sighting), kind };
-                self.traps.offer(aim, group, weight, trap, draw);
+            if TRAP_CYCLE.contains(&aim) && (sighting.has_telling_name || sighting.nth > 1) {
+                self.traps.offer(aim, group, weight, Trap(shot), draw);
             }
         }
     }
@@ -412,7 +428,7 @@ fn build(
     draw: &mut Draw,
 ) -> Option<Episode> {
     let episode = match candidate {
-        Candidate::Shot { base, sighting, kind } => shots::add(base, sighting, kind, tempo, draw)?,
+        Candidate::Shot { base, shot } => shots::add(base, shot, tempo, draw)?,
         Candidate::Variation(base) => tempo.variation(base, draw),
     };
     let is_kept = episode.aim.as_ref().is_none_or(|aim| suspects.is_kept(&aim.group, draw));
@@ -422,6 +438,11 @@ fn build(
 /// A schedule of a few long faults; `None` if this run has no kind of fault for one.
 fn blind(tempo: &Tempo, draw: &mut Draw) -> Option<Schedule> {
     let mut schedule = Schedule::new(tempo.swarm);
+    if draw.below(RELAY) == 0
+        && schedule.append(&handover::relay(tempo, draw), tempo.swarm, tempo.spec)
+    {
+        return Some(schedule);
+    }
     let mut tries = 0..REJECTIONS_MAX;
     let fits = tries.any(|_| schedule.append(&tempo.long_faults(draw), tempo.swarm, tempo.spec));
     fits.then_some(schedule)

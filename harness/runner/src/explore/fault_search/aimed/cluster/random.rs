@@ -103,6 +103,11 @@ impl<'a> Tempo<'a> {
         }
     }
 
+    /// Those of this run's kinds that meet a condition. The likelier ones are listed several times.
+    pub fn kinds_where(&self, condition: fn(&FaultEntry) -> bool) -> Vec<&'static FaultEntry> {
+        self.kinds.iter().copied().filter(|kind| condition(kind)).collect()
+    }
+
     /// Whether this run may have all of these faults.
     pub fn allows(&self, faults: &[FaultConfig]) -> bool {
         faults.iter().all(|fault| !self.left_out.contains(fault.settings.entry().name))
@@ -160,15 +165,13 @@ impl<'a> Tempo<'a> {
     /// Draws what the blind swarm would: a few faults of 1 to 16 s, as one episode for the whole run.
     /// It is empty if the run has no kind of fault that such a swarm draws.
     pub fn long_faults(&self, draw: &mut Draw) -> Episode {
-        let is_blind = |kind: &&FaultEntry| {
+        let kinds = self.kinds_where(|kind| {
             let effect = (kind.default)().effect();
             !effect.needs_virtual_time() && effect != Effect::Command
-        };
+        });
         let mut swarm = Swarm { most: self.swarm.most.min(LONG_FAULTS_MAX), ..self.swarm.clone() };
         if let Some(names) = &mut swarm.kinds {
-            names.retain(|name| {
-                self.kinds.iter().copied().filter(is_blind).any(|it| it.name == name.0)
-            });
+            names.retain(|name| kinds.iter().any(|kind| kind.name == name.0));
         }
         let own_draw = Seed(draw.below(u64::MAX)).stream("swarm");
         let mut faults = cluster::draw(&swarm, self.spec, own_draw).unwrap_or_default();
@@ -311,7 +314,7 @@ fn any_outcome(draw: &mut Draw) -> Keeps {
     Keeps::in_turn(draw.below(u64::MAX))
 }
 
-fn pick<'a, T>(draw: &mut Draw, all: &'a [T]) -> Option<&'a T> {
+pub fn pick<'a, T>(draw: &mut Draw, all: &'a [T]) -> Option<&'a T> {
     all.get(draw.below(all.len() as u64) as usize)
 }
 

@@ -6,9 +6,7 @@
 
 use super::random::Tempo;
 use super::schedule::Schedule;
-use super::shots;
-use super::sightings::Sighting;
-use aftermath_core::faults::FaultEntry;
+use super::shots::{self, Shot};
 use aftermath_core::seed::Draw;
 use aftermath_systems::protocol::Nanos;
 use std::sync::Arc;
@@ -26,17 +24,17 @@ pub struct PastRun {
 /// A kind of fault for one point of an earlier run.
 pub struct Replay {
     pub run: Arc<PastRun>,
-    pub sighting: Arc<Sighting>,
-    pub kind: &'static FaultEntry,
+    pub shot: Shot,
 }
 
 impl Replay {
     /// The schedule of the earlier run up to the point, with the fault there. It is `None` if that
     /// exceeds a limit of the swarm, or if this run does without the kind.
     pub fn schedule(&self, tempo: &Tempo, draw: &mut Draw) -> Option<Schedule> {
-        let Replay { run, sighting, kind } = self;
+        let Replay { run, shot } = self;
+        let sighting = &shot.sighting;
         let start_ns = *run.episode_starts_ns.get(sighting.episode)?;
-        let shot = shots::at_same_point(start_ns, sighting, kind, tempo, draw)?;
+        let shot = shots::at_same_point(start_ns, shot, tempo, draw)?;
         let mut schedule =
             run.schedule.prefix(start_ns + sighting.at_ns, &run.started_ns, tempo.swarm);
         schedule.replayed_seed = Some(run.seed);

@@ -2,6 +2,7 @@
 //! it, in a replay of its run, or as a trap.
 
 use super::episode::{Episode, Target};
+use super::handover::Away;
 use super::random::{Tempo, between};
 use super::sightings::{Sighting, StepKind};
 use crate::plan::swarm::hosts::{end, host};
@@ -12,6 +13,7 @@ use aftermath_core::workload::Burst;
 use aftermath_scenario::config::{FaultAt, FaultConfig, FaultPlace, PointNodes, Swarm};
 use aftermath_scenario::values::Time;
 use aftermath_systems::protocol::{MILLISECOND, Nanos};
+use std::sync::Arc;
 
 /// A window stays open for this part of the swarm's time after its step is due, and at least for
 /// `SLACK_MIN_NS`. The timers of a cluster have another phase in each episode.
@@ -27,14 +29,55 @@ const ON_NAMED_NODE: u64 = 2;
 /// One of so many stalls ends in a crash. Meanwhile the other threads have acted on work that the
 /// stalled thread has not finished, and the crash keeps it from ever finishing.
 const CRASH_IN_STALL: u64 = 2;
+/// A rename says that a state is complete, so a recovery trusts it.
+const RENAME_WEIGHT: u64 = 16;
 
-/// The kinds of the swarm that are worth trying at a step, with their weights.
-pub fn rate(sighting: &Sighting, swarm: &Swarm) -> Vec<(&'static FaultEntry, u64)> {
+/// A kind of fault for a step.
+#[derive(Clone)]
+pub struct Shot {
+    pub sighting: Arc<Sighting>,
+    pub kind: &'static FaultEntry,
+    /// Set if the fault is a handover to these nodes.
+    pub away: Option<Away>,
+}
+
+impl Shot {
+    /// What it tries.
+    pub fn target(&self) -> Target {
+        let Sighting { class, keeps, .. } = &*self.sighting;
+        let group = format!("{} {keeps:?} {} {class}", self.kind.name, self.away.is_some());
+        Target { class: class.clone(), group }
+    }
+}
+
+/// The shots that are worth trying at a step, with their weights. `away` are the nodes that were away
+/// then.
+pub fn rate(sighting: &Arc<Sighting>, away: Option<Away>, swarm: &Swarm) -> Vec<(Shot, u64)> {
     if swarm.targets.as_ref().is_some_and(|targets| !targets.contains(&sighting.node)) {
         return Vec::new();
     }
-    let rated = swarm.kinds().into_iter().map(|kind| (kind, weight(kind, sighting)));
-    rated.filter(|(_, weight)| *weight > 0).collect()
+    let may_hand_over = swarm.all_at_once && swarm.targets.is_none() && sighting.keeps.is_none();
+    let away = away.filter(|_| may_hand_over && sighting.kind == StepKind::File);
+    let mut rated = Vec::new();
+    for kind in swarm.kinds() {
+        let shot = Shot { sighting: Arc::clone(sighting), kind, away: None };
+        if away.is_some() && is_crash(kind) {
+            let weight = if is_rename(sighting) { RENAME_WEIGHT } else { 1 };
+            rated.push((Shot { away: away.clone(), ..shot.clone() }, weight));
+        }
+        rated.push((shot, weight(kind, sighting)));
+    }
+    rated.retain(|(_, weight)| *weight > 0);
+    rated
+}
+
+/// Whether a kind leaves a node what it has synced.
+fn is_crash(kind: &FaultEntry) -> bool {
+    ["process-crash", "power-loss"].contains(&kind.name)
+}
+
+fn is_rename(sighting: &Sighting) -> bool {
+    sighting.step.starts_with("rename ")
 }
 
 fn weight(kind: &FaultEntry, sighting: &Sighting) -> u64 {
@@ -62,35 +105,23 @@ fn weight(kind: &FaultEntry, sighting: &Sighting) -> u64 {
 
 fn weight_of_outcome(keeps: Keeps, sighting: &Sighting) -> u64 {
     match keeps {
-        // A rename says that a file is complete, so a recovery trusts it.
-        Keeps::Names if sighting.step.starts_with("rename ") => 16,
+        Keeps::Names if is_rename(sighting) => RENAME_WEIGHT,
         Keeps::Torn => 8,
         Keeps::Names | Keeps::Pages | Keeps::Synced | Keeps::Everything => 1,
     }
 }
 
-/// What a kind of fault at a step tries.
-pub fn target(sighting: &Sighting, kind: &FaultEntry) -> Target {
-    let group = format!("{} {:?} {}", kind.name, sighting.keeps, sighting.class);
-    Target { class: sighting.class.clone(), group }
-}
-
 /// The part of an episode that led to a step, with a fault at that step. It is `None` if the kind has
 /// no target there.
-pub fn add(
-    base: &Episode,
-    sighting: &Sighting,
-    kind: &FaultEntry,
-    tempo: &Tempo,
-    draw: &mut Draw,
-) -> Option<Episode> {
-    let faults = faults_at(trigger(sighting, tempo.swarm), sighting, kind, tempo, draw)?;
+pub fn add(base: &Episode, shot: &Shot, tempo: &Tempo, draw: &mut Draw) -> Option<Episode> {
+    let sighting = &*shot.sighting;
+    let faults = faults_at(trigger(shot, tempo.swarm), shot, tempo, draw)?;
     let mut episode = base.until(sighting.at_ns);
     if episode.bursts.is_empty() {
         episode.bursts.extend(burst_around(sighting, tempo, draw));
     }
     episode.faults.extend(faults);
-    episode.aim = Some(target(sighting, kind));
+    episode.aim = Some(shot.target());
     Some(episode)
 }
 
@@ -98,11 +129,11 @@ pub fn add(
 /// kind has no target there.
 pub fn trap(
     [from_ns, until_ns]: [Nanos; 2],
-    sighting: &Sighting,
-    kind: &FaultEntry,
+    shot: &Shot,
     tempo: &Tempo,
     draw: &mut Draw,
 ) -> Option<Episode> {
+    let sighting = &*shot.sighting;
     let is_named = tempo.swarm.targets.is_some() || draw.below(ON_NAMED_NODE) == 0;
     let nodes = if is_named { &sighting.node } else { &sighting.role };
     // A rare step may come only once.
@@ -113,19 +144,19 @@ pub fn trap(
         nth: Some(nth),
         during: Some([Time(from_ns), Time(until_ns)]),
     };
-    let faults = faults_at(at, sighting, kind, tempo, draw)?;
-    Some(Episode { faults, bursts: Vec::new(), aim: Some(target(sighting, kind)) })
+    let faults = faults_at(at, shot, tempo, draw)?;
+    Some(Episode { faults, bursts: Vec::new(), aim: Some(shot.target()) })
 }
 
 /// A fault at the very point of a sighting, for a replay of the run in which its episode started at
 /// `episode_start_ns`. It is `None` if the kind has no target there.
 pub fn at_same_point(
     episode_start_ns: Nanos,
-    sighting: &Sighting,
-    kind: &FaultEntry,
+    shot: &Shot,
     tempo: &Tempo,
     draw: &mut Draw,
 ) -> Option<Episode> {
+    let sighting = &*shot.sighting;
     let span = tempo.swarm.span();
     let from_ns = episode_start_ns + sighting.from_ns;
     let at_ns = episode_start_ns + sighting.at_ns;
@@ -140,18 +171,13 @@ pub fn at_same_point(
         nth: Some(sighting.nth),
         during: Some([Time(from_ns), Time(until_ns)]),
     };
-    let faults = faults_at(at, sighting, kind, tempo, draw)?;
-    Some(Episode { faults, bursts: Vec::new(), aim: Some(target(sighting, kind)) })
+    let faults = faults_at(at, shot, tempo, draw)?;
+    Some(Episode { faults, bursts: Vec::new(), aim: Some(shot.target()) })
 }
 
 /// A fault at a step, and the faults that follow it at once.
-fn faults_at(
-    at: FaultAt,
-    sighting: &Sighting,
-    kind: &FaultEntry,
-    tempo: &Tempo,
-    draw: &mut Draw,
-) -> Option<Vec<FaultConfig>> {
+fn faults_at(at: FaultAt, shot: &Shot, tempo: &Tempo, draw: &mut Draw) -> Option<Vec<FaultConfig>> {
+    let Shot { sighting, kind, away } = shot;
     let place = place(sighting, kind, tempo, draw)?;
     let mut fault = tempo.fault(kind, place, at, draw)?;
     if fault.settings.effect() == Effect::Command && !is_on_named_node(&fault, tempo) {
@@ -166,6 +192,9 @@ fn faults_at(
     }
     // The step makes the fault dangerous, not its length, so the shorter of two lengths will do.
     fault.for_ns = fault.for_ns.map(|for_ns| for_ns.min(tempo.length_ns(draw)));
+    if let Some(away) = away {
+        return Some(away.hand_over(fault, &sighting.node, tempo));
+    }
     let mut crash = None;
     if fault.settings.effect() == Effect::Cluster(ClusterEffect::StallThread) {
         let stall_ns = fault.for_ns.unwrap_or(0).max(2 * MILLISECOND);
@@ -191,13 +220,15 @@ fn burst_around(sighting: &Sighting, tempo: &Tempo, draw: &mut Draw) -> Option<B
 }
 
 /// Waits for the step from the same edge of the episode, and half as long again as it took.
-fn trigger(sighting: &Sighting, swarm: &Swarm) -> FaultAt {
+fn trigger(shot: &Shot, swarm: &Swarm) -> FaultAt {
+    let sighting = &*shot.sighting;
     let Sighting { from_ns, at_ns, .. } = *sighting;
     let span = swarm.span();
     let until_ns = (at_ns + (at_ns - from_ns) / 2 + slack_ns(swarm)).next_multiple_of(MILLISECOND);
     let latest_ns = (span.end - span.start).saturating_sub(MILLISECOND);
-    // Other nodes of the role may be none of the swarm's targets.
-    let nodes = if swarm.targets.is_some() { &sighting.node } else { &sighting.role };
+    // Other nodes of the role may be none of the swarm's targets, and a handover names its nodes.
+    let is_named = swarm.targets.is_some() || shot.away.is_some();
+    let nodes = if is_named { &sighting.node } else { &sighting.role };
     FaultAt::Step {
         step: sighting.step.clone(),
         node: PointNodes(vec![end(nodes)]),
@@ -258,7 +289,7 @@ fn crash_after_recovery(
 /// A crash or a power loss of the step's node, if the swarm has such a kind.
 fn crash_after(after_ns: Nanos, tempo: &Tempo, draw: &mut Draw) -> Option<FaultConfig> {
     let mut kinds = tempo.swarm.kinds();
-    kinds.retain(|kind| ["process-crash", "power-loss"].contains(&kind.name));
+    kinds.retain(|kind| is_crash(kind));
     let kind = kinds.get(draw.below(kinds.len() as u64) as usize)?;
     tempo.fault(kind, host(STEP_NODE), FaultAt::After { after: Time(after_ns) }, draw)
 }

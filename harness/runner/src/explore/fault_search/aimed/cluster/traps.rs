@@ -6,22 +6,15 @@
 
 use super::random::Tempo;
 use super::schedule::Schedule;
-use super::shots;
-use super::sightings::Sighting;
-use aftermath_core::faults::FaultEntry;
+use super::shots::{self, Shot};
 use aftermath_core::seed::Draw;
 use aftermath_systems::protocol::MILLISECOND;
-use std::sync::Arc;
 
 /// A trap waits for one of these parts of the time in which faults may start. It takes the first
 /// with which no more nodes can be down than the swarm allows.
 const WINDOWS: [u64; 3] = [3, 12, 48];
 
-/// A kind of fault for a step.
-pub struct Trap {
-    pub sighting: Arc<Sighting>,
-    pub kind: &'static FaultEntry,
-}
+pub struct Trap(pub Shot);
 
 impl Trap {
     /// Sets it from the start or the end of a fault on, and says whether the run has room for it.
@@ -36,7 +29,7 @@ impl Trap {
             let until_ns = until_ns / MILLISECOND * MILLISECOND;
             let window = [from_ns, until_ns];
             if from_ns < until_ns
-                && let Some(trap) = shots::trap(window, &self.sighting, self.kind, tempo, draw)
+                && let Some(trap) = shots::trap(window, &self.0, tempo, draw)
                 && tempo.allows(&trap.faults)
                 && schedule.overlay(trap, tempo.swarm, tempo.spec)
             {
