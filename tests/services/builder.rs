@@ -136,6 +136,7 @@ fn every_fault_has_a_constructor() {
         (Fault::storage_tear("a"), "storage-tear", ""),
         (Fault::partition(link()).holding_packets(), "partition", "in_flight = 'held'"),
         (Fault::connection_reset(link()).silently(), "connection-reset", "told = 'nobody'"),
+        (Fault::client_vanish(link()), "client-vanish", ""),
         (Fault::slow_link(link(), t, 2 * t), "slow-link", "by = '7ms', jitter = '14ms'"),
         (Fault::message_loss(link(), 1.0), "message-loss", "probability = '100%'"),
         (Fault::heartbeat_loss(link(), 9, 0.1), "heartbeat-loss", "port = 9, probability = '10%'"),

@@ -44,7 +44,7 @@ fn a_missing_fsync_is_found_within_five_runs_whatever_the_seed() {
 #[test]
 fn bugs_that_need_two_faults_are_found_shrunk_and_reproduced() {
     let store = store(|_| ());
-    let explored = store.clone().variants(&VARIANTS[2..]).explore(aimed(150).shrink_runs(15));
+    let explored = store.clone().variants(&VARIANTS[2..6]).explore(aimed(150).shrink_runs(15));
     for case in explored.cases() {
         println!("{} runs: {}", case.runs(), case.reproduction());
         assert!(case.status() == Status::Broken && case.example().counts.lost > 0, "{case}");
@@ -63,6 +63,24 @@ fn a_correct_store_holds_under_every_kind_of_fault_on_any_number_of_threads() {
     assert_eq!(one.to_string(), five.to_string());
     // The first two need UDP, and the third needs threads.
     assert!(one.to_string().contains("not tested: duplicate, reorder, preemption\n"), "{one}");
+}
+
+#[test]
+fn a_server_that_waits_for_a_vanished_client_never_recovers() {
+    let buggy = store(|_| ()).variants(&[store::WITHOUT_TIMEOUT]);
+    let crashes = || aimed(20).only(&["process-crash"]);
+    let explored = buggy.explore(aimed(20));
+    let [case] = explored.cases() else { panic!("not one case") };
+    assert!(case.example().reasons[0].contains("never recovered"), "{case}");
+    assert_eq!(case.example().faults[0].kind, "client-vanish", "{case}");
+    assert_eq!(
+        paste(buggy.clone(), &case.reproduction()).run().records()[0].status,
+        Status::Broken
+    );
+
+    buggy.explore(aimed(20).without(&["client-vanish"])).assert_held();
+    buggy.explore(crashes()).assert_held();
+    store(|_| ()).explore(aimed(20).only(&["client-vanish"])).assert_held();
 }
 
 #[test]

@@ -17,7 +17,10 @@ pub const VARIANTS: &[&str] = &[
     "retries-a-failed-fsync",
     "keeps-a-torn-tail",
     "rewrites-at-its-start",
+    WITHOUT_TIMEOUT,
 ];
+/// The variant that waits for a request for as long as it takes.
+pub const WITHOUT_TIMEOUT: &str = "waits-for-ever";
 /// The mark of a recovery that finds a part of a record.
 pub const TORN: &str = "torn tail";
 /// The bytes of a record, which spans sectors.
@@ -59,7 +62,8 @@ async fn serve(host: Host, variant: String) -> io::Result<()> {
     let listener = TcpListener::bind("0.0.0.0:7000").await?;
     loop {
         let mut peer = listener.accept().await?.0;
-        let Ok(Ok(request)) = timeout(ms(200), peer.read_i64()).await else { continue };
+        let patience = if variant == WITHOUT_TIMEOUT { Duration::MAX } else { ms(200) };
+        let Ok(Ok(request)) = timeout(patience, peer.read_i64()).await else { continue };
         if request != LIST {
             file.write_all(&record(request)).await?;
             match file.flush().await {

@@ -128,6 +128,7 @@ fn every_fault_has_its_effect_and_no_confirmed_input_is_lost() {
         "clock-drift: changed the rate of a running process's clocks",
         // The host has only one thread.
         "preemption: ",
+        "client-vanish: requests whose client vanished",
     ];
     assert_eq!(told, expected);
 }

@@ -117,6 +117,12 @@ impl Fault {
         Fault::new("connection-reset", link.0)
     }
 
+    /// Lets each client that is about to send on the link abandon its connection, without telling
+    /// its server.
+    pub fn client_vanish(link: Link) -> Fault {
+        Fault::new("client-vanish", link.0)
+    }
+
     /// Delays each packet by `by`, plus up to `jitter`.
     pub fn slow_link(link: Link, by: Duration, jitter: Duration) -> Fault {
         Fault::new("slow-link", link.0.with("by", duration(by)).with("jitter", duration(jitter)))

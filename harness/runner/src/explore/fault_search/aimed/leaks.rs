@@ -50,13 +50,13 @@ pub fn faults(
     let mut planner =
         Planner { run, swarm, topology: &topology, single: Vec::new(), repeated: Vec::new() };
     let routes = routes(run, &topology, &requests);
-    for kind in swarm.kinds() {
-        planner.add_kind(kind, &routes, &requests);
-    }
     if lets_clients_vanish {
         for route in routes.iter().filter(|route| route.is_from_outside) {
             planner.add_vanishing(route);
         }
+    }
+    for kind in swarm.kinds() {
+        planner.add_kind(kind, &routes, &requests);
     }
     // A user who has lowered `at_most_faults` expects a service to get few faults.
     if swarm.most < Swarm::default().most {
