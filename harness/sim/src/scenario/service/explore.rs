@@ -1,8 +1,7 @@
 //! The builder's search for a failing fault schedule.
 
 use super::super::values::{Keys, strings};
-use super::ServiceScenario;
-use super::progress::Progress;
+use super::{ServiceScenario, progress};
 use crate::Explored;
 use aftermath_core::faults;
 use aftermath_runner::explore::fault_search::{Budget, CLIENT_VANISH, PREEMPTION, explore};
@@ -232,8 +231,8 @@ impl ServiceScenario {
             Budget { runs, shrink_runs, seeds, jobs: threads, is_aimed, lets_clients_vanish };
         let mut findings = Vec::new();
         for case in &scenario.services {
-            let progress = Progress::new(case.config.label().to_string(), runs);
-            match explore(&scenario, case, &budget, &|| progress.count_run()) {
+            let search = |on_run: &(dyn Fn() + Sync)| explore(&scenario, case, &budget, on_run);
+            match progress::shown(case.config.label(), runs, search) {
                 Ok(found) => findings.push(found),
                 Err(why) => panic!("cannot explore {}: {why}", case.config.label()),
             }

@@ -1,51 +1,39 @@
 //! Says how far a long exploration has got, so that its test does not seem to hang.
 
-#![allow(clippy::disallowed_types, clippy::disallowed_methods, reason = "people wait in real time")]
-
 use std::io::{self, Write};
-use std::sync::{Mutex, PoisonError};
-use std::time::{Duration, Instant};
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::mpsc::{self, RecvTimeoutError};
+use std::thread;
+use std::time::Duration;
 
 /// The time between two lines. A shorter exploration prints none.
 const PERIOD: Duration = Duration::from_secs(10);
 
-pub struct Progress {
-    label: String,
-    runs_max: usize,
-    begun: Instant,
-    state: Mutex<State>,
+/// Makes a search, which calls its argument after each run, and prints its progress meanwhile.
+pub fn shown<T>(label: &str, runs_max: usize, search: impl FnOnce(&(dyn Fn() + Sync)) -> T) -> T {
+    watched(PERIOD, search, |runs| {
+        let line = format!("exploring {label}: {} of {runs_max} runs\n", runs.min(runs_max));
+        // `cargo test` would hold back what `eprintln!` prints until the test has ended.
+        let _ = io::stderr().write_all(line.as_bytes());
+    })
 }
 
-struct State {
-    runs: usize,
-    /// The time since the start at which the next line is due.
-    due: Duration,
-}
-
-impl Progress {
-    pub fn new(label: String, runs_max: usize) -> Progress {
-        let state = Mutex::new(State { runs: 0, due: PERIOD });
-        Progress { label, runs_max, begun: Instant::now(), state }
-    }
-
-    pub fn count_run(&self) {
-        if let Some(line) = self.line_after_run(self.begun.elapsed()) {
-            // `cargo test` would hold back what `eprintln!` prints until the test has ended.
-            let _ = io::stderr().write_all(line.as_bytes());
-        }
-    }
-
-    fn line_after_run(&self, elapsed: Duration) -> Option<String> {
-        let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
-        state.runs += 1;
-        if elapsed < state.due {
-            return None;
-        }
-        state.due = elapsed + PERIOD;
-        let Progress { label, runs_max, .. } = self;
-        let runs = state.runs.min(*runs_max);
-        Some(format!("exploring {label}: {runs} of {runs_max} runs in {} s\n", elapsed.as_secs()))
-    }
+fn watched<T>(
+    period: Duration,
+    search: impl FnOnce(&(dyn Fn() + Sync)) -> T,
+    show: impl Fn(usize) + Send,
+) -> T {
+    let runs = &AtomicUsize::new(0);
+    thread::scope(|scope| {
+        // The sender is dropped when the search ends, also by a panic.
+        let (_searching, ended) = mpsc::channel::<()>();
+        scope.spawn(move || {
+            while ended.recv_timeout(period) == Err(RecvTimeoutError::Timeout) {
+                show(runs.load(Ordering::Relaxed));
+            }
+        });
+        search(&|| _ = runs.fetch_add(1, Ordering::Relaxed))
+    })
 }
 
 #[cfg(test)]
@@ -53,12 +41,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_line_comes_every_ten_seconds() {
-        let progress = Progress::new("queue".to_string(), 100);
-        let lines = [1, 9, 11, 20, 22].map(|at| progress.line_after_run(Duration::from_secs(at)));
-        assert_eq!(
-            lines.into_iter().flatten().collect::<String>(),
-            "exploring queue: 3 of 100 runs in 11 s\nexploring queue: 5 of 100 runs in 22 s\n"
-        );
+    fn the_runs_so_far_are_shown_while_the_search_goes_on() {
+        let (show, shown) = mpsc::channel();
+        let search = |count_run: &(dyn Fn() + Sync)| {
+            (0..3).for_each(|_| count_run());
+            shown.iter().find(|runs| *runs >= 3)
+        };
+        assert_eq!(watched(Duration::from_millis(1), search, |runs| _ = show.send(runs)), Some(3));
     }
 }
