@@ -234,10 +234,14 @@ fn a_model_that_loses_as_expected_is_no_alarm() {
     let records = [losing("a"), losing("b"), also_repeats, model("d")];
     let unexpected = table::render(&Report::of(&records, &[]), false);
     assert!(unexpected.contains("three of four cases lost outputs"), "{unexpected}");
-    assert!(unexpected.contains("`drain_within`") && !unexpected.contains("AS EXPECTED"));
+    // A simulated loss is certain, so waiting for longer would not help.
+    assert!(!unexpected.contains("`drain_within`") && !unexpected.contains("AS EXPECTED"));
     let expected = table::render(&Report::of(&records, &records.each_ref().map(held)), false);
     assert_eq!(expected.matches(", AS EXPECTED  relay (model of Relay), ").count(), 3);
     assert!(!expected.contains("`drain_within`"), "{expected}");
+    let late = changed(real("a", 0), |run| (run.status, run.counts.lost) = (Status::Broken, 3));
+    let of_real_run = table::render(&Report::of(&[late], &[]), false);
+    assert!(of_real_run.contains("`drain_within`"), "{of_real_run}");
 }
 
 #[test]

@@ -46,6 +46,10 @@ fn the_keys_in_the_schema_are_those_that_are_read() {
             // It is written only if it is not 0.
             settings["pause"]["reads_late"] = Value::Null;
         }
+        if fault.name == "power-loss" {
+            // It is written only if it is given.
+            settings["power-loss"]["keeps"] = Value::Null;
+        }
         if fault.name == "connection-reset" {
             // The keys of an abort are written only if they are given.
             let abort = faults::Abort { after_ns: 0, closes: true };
