@@ -93,10 +93,34 @@ fn neither_threads_nor_an_interruption_change_the_runs() {
     assert_eq!(hashes(&out), whole);
 }
 
+#[test]
+#[ignore = "gate"]
+fn a_power_loss_at_a_step_tears_a_write_in_its_turn_and_in_a_sweep() {
+    let scratch = Scratch::new("aimed-torn");
+    let at_the_end_of_a_page = "[[fault]]\npower-loss = { node = 'n1' }\nfor = '10ms'\n\
+                                at = { step = 'write journal', nth = 40 }";
+    let file = store(&scratch, "[faults.swarm]\naimed = true", at_the_end_of_a_page);
+    // The other cases have settings for a swarm.
+    let text = fs::read_to_string(&file).unwrap();
+    let text = text.split("[[case]]").next().unwrap().replace("\"Rewrite\"", "\"TornTail\"");
+    let file = scratch.write("buggy.toml", &text);
+    let out = scratch.at("out");
+    aftermath(&["run", &file, "--seeds", "0..2", "--out", &out]).exits(1);
+    let [synced, torn] = &records_in(&out)[..] else { panic!("not two runs") };
+    assert_eq!((synced.status, torn.counts.lost), (Status::Held, 1));
+    assert!(torn.reasons[1].ends_with("a write to journal was torn"), "{:?}", torn.reasons);
+
+    let correct = scratch.write("correct.toml", text.replace("BUG = 1", "BUG = 0"));
+    for (file, code) in [(file, 1), (correct, 0)] {
+        let options = ["--faults", "power-loss", "--step", "write", "--out", &scratch.at("sweep")];
+        aftermath(&[&["sweep", &file], &options[..]].concat()).exits(code);
+    }
+}
+
 mod wide {
     use super::*;
 
-    const CASES: [&str; 4] = ["rewrite", "recovery", "two requests", "timer race"];
+    const CASES: [&str; 5] = ["rewrite", "recovery", "torn tail", "two requests", "timer race"];
 
     #[test]
     #[ignore = "wide"]

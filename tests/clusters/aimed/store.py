@@ -70,6 +70,27 @@ class Recovery(Store):
             self.values.append(value)
 
 
+class TornTail(Store):
+    """Appends each value as a long line. With the defect it keeps the piece of a torn line, so the
+    next value is joined to that piece, and is unreadable."""
+
+    def __init__(self):
+        self.lock = threading.Lock()
+        self.file = os.open("journal", os.O_RDWR | os.O_APPEND | os.O_CREAT)
+        if not BUG:
+            os.ftruncate(self.file, Path("journal").read_bytes().rfind(b"\n") + 1)
+        sync(".")
+
+    def add(self, value):
+        with self.lock:
+            os.write(self.file, f"{value:<99}\n".encode())
+            os.fsync(self.file)
+
+    def read(self):
+        lines = Path("journal").read_text().split("\n")[:-1]
+        return [int(line) for line in lines if len(line) == 99]
+
+
 class TwoRequests(Store):
     """Replaces a list in memory. With the defect it does so without its lock."""
 
