@@ -266,6 +266,8 @@ fn only_campaigns_and_sweeps_start_threads() {
             "harness/cli/src/cli/history.rs",
             // It makes no run: it waits for the Enter key while a cluster stands still.
             "harness/cli/src/cli/stop_at.rs",
+            // It makes no run: it prints how many an exploration has made.
+            "harness/sim/src/scenario/service/progress.rs",
             // These watch real processes.
             "harness/interpose/src/trace/mod.rs",
             "harness/lockstep/src/watchdog.rs",
