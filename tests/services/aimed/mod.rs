@@ -67,7 +67,8 @@ fn a_correct_store_holds_under_every_kind_of_fault_on_any_number_of_threads() {
 
 #[test]
 fn a_server_that_waits_for_a_vanished_client_never_recovers() {
-    let buggy = store(|_| ()).variants(&[store::WITHOUT_TIMEOUT]);
+    let correct = store(|_| ());
+    let buggy = correct.clone().variants(&[store::WITHOUT_TIMEOUT]);
     let crashes = || aimed(20).only(&["process-crash"]);
     let explored = buggy.explore(aimed(20));
     let [case] = explored.cases() else { panic!("not one case") };
@@ -80,7 +81,7 @@ fn a_server_that_waits_for_a_vanished_client_never_recovers() {
 
     buggy.explore(aimed(20).without(&["client-vanish"])).assert_held();
     buggy.explore(crashes()).assert_held();
-    store(|_| ()).explore(aimed(20).only(&["client-vanish"])).assert_held();
+    correct.explore(aimed(20).only(&["client-vanish"])).assert_held();
 }
 
 #[test]

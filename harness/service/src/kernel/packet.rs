@@ -61,6 +61,12 @@ pub(crate) enum Flag {
 }
 
 impl Packet {
+    /// The same segment without its data, and without a FIN.
+    pub fn into_acknowledgement(self) -> Packet {
+        let tcp = self.tcp.map(|header| Header { flag: Flag::Ack, ..header });
+        Packet { tcp, payload: Bytes::new(), ..self }
+    }
+
     /// Tells one end of a connection that it is broken.
     pub fn reset(from: SocketAddrV4, to: SocketAddrV4, receiver: EndId) -> Packet {
         let header =

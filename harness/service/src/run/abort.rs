@@ -48,21 +48,34 @@ impl World<'_> {
         }
     }
 
-    /// Whether a client vanishes in place of sending a packet. No packet reaches either end of that
-    /// connection any more, except a reset for the client, whose code goes on as a new client would.
-    pub(super) fn vanishes(&mut self, from: usize, to: usize, packet: &Packet) -> bool {
-        let Some(sender) = packet.tcp.map(|header| header.receiver.peer()) else { return false };
+    /// What is left of a packet if its client vanishes now, or has vanished. The client itself gets
+    /// a reset, and its code goes on as a new client would.
+    pub(super) fn unless_vanished(
+        &mut self,
+        from: usize,
+        to: usize,
+        packet: Packet,
+    ) -> Option<Packet> {
+        let Some(sender) = packet.tcp.map(|header| header.receiver.peer()) else {
+            return Some(packet);
+        };
+        if self.vanished.contains(&sender) {
+            return None;
+        }
         if packet.payload.is_empty() || !sender.is_client() {
-            return false;
+            return Some(packet);
         }
         let mut faults = self.faults.iter_mut();
         let Some(fault) = faults.find(|it| it.on_link(from, to) == Some(LinkEffect::Vanish)) else {
-            return false;
+            return Some(packet);
         };
         fault.had("requests whose client vanished", 1);
         let reset = Packet::reset(packet.to, packet.from, sender);
-        self.wire.break_ends(self.now, [sender, sender.peer()].into(), vec![(from, reset)]);
-        true
+        self.wire.break_ends(self.now, [sender].into(), vec![(from, reset)]);
+        self.vanished.insert(sender);
+        // The request also carries the last step of TCP's handshake, which a real kernel has sent
+        // before. Without that, the server would never accept the connection.
+        Some(packet.into_acknowledgement())
     }
 
     /// Lets the clients give up whose aborts are due. Returns whether they have packets to send.

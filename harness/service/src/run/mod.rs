@@ -137,6 +137,8 @@ struct World<'p> {
     wire: Wire,
     faults: Vec<Fault>,
     aborts: abort::Aborts,
+    /// The clients' ends of the connections from which they have vanished.
+    vanished: BTreeSet<kernel::EndId>,
     packets: Vec<Packet>,
     /// Empty; kept for its memory.
     leaving: Vec<kernel::Packet>,
@@ -202,6 +204,7 @@ impl<'p> World<'p> {
             wire: Wire::new(ms(plan.latency_ns).max(1), seed.stream("loss")),
             faults,
             aborts: abort::Aborts::new(),
+            vanished: BTreeSet::new(),
             // About as many as a connection for each input makes.
             packets: Vec::with_capacity(10 * inputs),
             leaving: Vec::new(),
@@ -317,9 +320,7 @@ impl<'p> World<'p> {
 
     fn transmit(&mut self, from: usize, packet: kernel::Packet) {
         let Some(to) = self.addresses.host(*packet.to.ip()) else { return };
-        if self.vanishes(from, to, &packet) {
-            return;
-        }
+        let Some(packet) = self.unless_vanished(from, to, packet) else { return };
         self.packets.push(Packet {
             at: self.now * MILLISECOND,
             from: (from as u16, packet.from.port()),
