@@ -5,6 +5,7 @@
 
 mod error_line;
 
+use aftermath_core::cluster::MERGED_LOG;
 use aftermath_core::log_lines::kind_of;
 use aftermath_core::workload::{Absence, LongOutage, Recorded, Setback};
 use aftermath_judge::history::shorten;
@@ -16,6 +17,9 @@ use error_line::Ending;
 
 /// A record names at most so many setbacks.
 const SETBACKS_MAX: usize = 2;
+
+/// The errors that a ready node logs within this time after the load are about the faults, s.
+const SETTLING_S: f64 = 60.0;
 
 /// A node that may be at fault.
 struct Suspect<'a> {
@@ -75,13 +79,36 @@ fn suspects(run: &Recorded) -> Vec<Suspect<'_>> {
 }
 
 fn last_error(suspect: &Suspect, run: &Recorded, secrets: &Secrets) -> Option<LastError> {
-    let file = format!("{}.log", suspect.node);
-    let (_, log) = run.logs.iter().find(|(name, _)| *name == file)?;
-    let log = secrets.mask(&String::from_utf8_lossy(log));
+    let is_ready =
+        suspect.ending == Ending::Running && !run.not_ready.iter().any(|it| it == suspect.node);
+    let log = if is_ready {
+        late_lines(suspect.node, run)?
+    } else {
+        log(&format!("{}.log", suspect.node), run)?
+    };
+    let log = secrets.mask(&log);
     // A structured line may have had a secret in an escaped form. Once the line has been cut, that
     // would no longer be recognised.
     let line = secrets.mask(&error_line::last(&log, suspect.ending)?);
     Some(LastError { node: suspect.node.to_string(), kind: kind_of(&line)?, line: shorten(line) })
+}
+
+fn log(file: &str, run: &Recorded) -> Option<String> {
+    let (_, log) = run.logs.iter().find(|(name, _)| name == file)?;
+    Some(String::from_utf8_lossy(log).into_owned())
+}
+
+/// What a node has logged long after the faults. A sound node also complains of a refused connection
+/// while its peer restarts, which would give each run of one bug another signature.
+fn late_lines(node: &str, run: &Recorded) -> Option<String> {
+    let from_s = run.load_end_ns as f64 / 1e9 + SETTLING_S;
+    let merged = log(MERGED_LOG, run)?;
+    let late = merged.lines().filter_map(|line| {
+        let (head, text) = line.split_once(" | ")?;
+        let (seconds, host) = head.trim().split_once(' ')?;
+        (host == node && seconds.parse::<f64>().ok()? >= from_s).then_some(text)
+    });
+    Some(Vec::from_iter(late).join("\n"))
 }
 
 /// The setbacks of the suspects, or of all nodes if there is none. Those of a suspect's last power
