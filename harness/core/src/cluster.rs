@@ -83,6 +83,10 @@ pub struct ClusterSpec {
     pub computing: Option<Computing>,
     /// Whether the result must say who led when. In real time that is always observed.
     pub needs_leaders: bool,
+    /// Whether its runs are ready for a fault at a step even if they have none. A backend learns that
+    /// from the plan.
+    #[serde(skip)]
+    pub observes_steps: bool,
     /// After which faults the system is not meant to recover by itself.
     pub needs_operator: NeedsOperator,
     /// Set if the cluster has inputs and outputs. Its clients are then aftermath's own.
@@ -218,8 +222,8 @@ pub enum Blindness {
 impl ClusterSpec {
     /// Whether both start the same processes in the same way, whatever they observe.
     pub fn starts_like(&self, other: &ClusterSpec) -> bool {
-        let ClusterSpec { needs_leaders, needs_operator, .. } = *self;
-        *self == ClusterSpec { needs_leaders, needs_operator, ..other.clone() }
+        let ClusterSpec { needs_leaders, observes_steps, needs_operator, .. } = *self;
+        *self == ClusterSpec { needs_leaders, observes_steps, needs_operator, ..other.clone() }
     }
 
     /// The cluster of a run with this plan, which may bring outputs of its own.

@@ -15,6 +15,7 @@ const CLUSTER_KEYS: &[&str] = &[
     "deterministic",
     "computing",
     "observe_leaders",
+    "observe_steps",
     "needs_operator",
 ];
 

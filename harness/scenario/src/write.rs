@@ -254,6 +254,7 @@ fn add_cluster(run: &mut Run, spec: &ClusterSpec, source: &ClusterSource) {
     run.deterministic = spec.deterministic;
     run.computing = spec.computing.map(ComputingTable::of);
     run.needs_operator = spec.needs_operator;
+    run.observe_steps = spec.observes_steps;
 }
 
 fn without_defaults(run: &Run, told: &[&str]) -> Map<String, Value> {

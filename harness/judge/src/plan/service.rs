@@ -83,13 +83,16 @@ pub fn workload_run(
         None => vec![HostPlace::Host(name.into())],
     });
     let default_drain_ns = if config.cluster.is_some() { CLUSTER_DRAIN } else { SERVICE_DRAIN };
+    let observes_steps =
+        config.cluster.as_ref().is_some_and(|spec| spec.deterministic && spec.observes_steps);
     let mut plan = WorkloadPlan {
         variant: config.variant.unwrap_or_default().to_string(),
         seed: seed.0,
         workload: workload.clone(),
         start_ns: config.warm_up_ns,
         latency_ns: config.latency_ns,
-        follows_steps: faults.iter().any(|fault| matches!(fault.at, HostAt::Step { .. })),
+        follows_steps: observes_steps
+            || faults.iter().any(|fault| matches!(fault.at, HostAt::Step { .. })),
         observes_points: false,
         charging: Charging::Like(config.charges.run.clone()),
         faults,

@@ -218,6 +218,10 @@ impl<'a> ClusterSearch<'a> {
             generated.no_faults = case.config.faults.is_empty().then(|| why.to_string());
             generated.schedule = Some(write_faults(&case.config.faults));
         }
+        // Otherwise a replay with the run's first fault at a step would differ from the start.
+        if let Some(spec) = &mut case.config.cluster {
+            spec.observes_steps = true;
+        }
         if let Some(workload) = &mut case.config.workload
             && self.spec.application.is_none()
         {

@@ -29,6 +29,7 @@ pub const KEYS: &[&str] = &[
     "deterministic",
     "computing",
     "observe_leaders",
+    "observe_steps",
     "needs_operator",
     "workload",
     "fault",
@@ -83,6 +84,7 @@ pub fn read(settings: &Settings, folder: PathBuf) -> Option<ClusterSpec> {
         deterministic: is_on("deterministic"),
         computing: computing(settings),
         needs_leaders: is_on("observe_leaders") || is_on("workload.single_leader"),
+        observes_steps: is_on("observe_steps"),
         needs_operator: settings.read("needs_operator").unwrap_or_default(),
         application: None,
     })

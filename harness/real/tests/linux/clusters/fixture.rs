@@ -62,6 +62,7 @@ impl Fixture {
             version_from: None,
             deterministic: false,
             needs_leaders: true,
+            observes_steps: false,
             needs_operator: Default::default(),
             computing: None,
             application: None,

@@ -160,7 +160,7 @@ pub fn at_same_point(
     let span = tempo.swarm.span();
     let from_ns = episode_start_ns + sighting.from_ns;
     let at_ns = episode_start_ns + sighting.at_ns;
-    // The first fault at a step shifts a run a little, so the replay of a run without any is not exact.
+    // A run that charges CPU time does not repeat exactly.
     let until_ns = (at_ns + slack_ns(tempo.swarm)).min(span.end - 1) / MILLISECOND * MILLISECOND;
     if from_ns < span.start || until_ns <= at_ns {
         return None;
