@@ -220,7 +220,7 @@ impl Session<'_> {
             ));
         }
         let expected: Vec<&Expected> = self.plan.cases().map(|(_, case)| &case.expected).collect();
-        let progress = Progress::new(to_do, self.args.time_limit);
+        let progress = Progress::new(to_do, self.args.time_limit.or(self.args.cpu_limit));
         let disagreement: Mutex<Option<Disagreement>> = Mutex::new(None);
         let timelines = Mutex::new(Vec::new());
         let broken = AtomicBool::new(false);
