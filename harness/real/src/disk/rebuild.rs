@@ -223,7 +223,9 @@ impl Rebuild<'_> {
             Ok(())
         })?;
         let tear = match data {
-            Survival::Part(_) if self.remains.must_tear => Tear::draw(&overwritten, self.draw),
+            Survival::Part(_) if self.remains.must_tear => {
+                Some(Tear::of(&overwritten, self.remains.names, length > synced))
+            }
             _ => None,
         };
         let mut has_lost = length != newest;
@@ -231,8 +233,8 @@ impl Rebuild<'_> {
         differences([durable, file], 0..length, unit, |at, old| {
             let survives = match tear {
                 _ if is_appended(at) => true,
-                Some(Tear { kept, .. }) if at == kept => true,
-                Some(Tear { lost, .. }) if at == lost => false,
+                Some(Tear { kept, .. }) if Some(at) == kept => true,
+                Some(Tear { lost, .. }) if Some(at) == lost => false,
                 // Unless all survives, the last block is lost, so that the loss tests something.
                 None if data != Survival::All && Some(at) == last => false,
                 _ => data.keeps(self.draw),
@@ -282,23 +284,30 @@ impl Rebuild<'_> {
     }
 }
 
-/// The offsets of two overwritten blocks of a file, of which only one survives.
+/// The offsets of an overwritten block that survives for certain, and of one that is lost for certain.
 #[derive(Clone, Copy)]
 struct Tear {
-    kept: u64,
-    lost: u64,
+    kept: Option<u64>,
+    lost: Option<u64>,
 }
 
 impl Tear {
-    /// Draws two of these blocks; `None` if there are fewer.
-    fn draw(blocks: &[u64], draw: &mut Draw) -> Option<Tear> {
-        let count = blocks.len() as u64;
-        if count < 2 {
-            return None;
+    /// A sweep has one run for `torn` and one for `pages`, so between them they must leave a header
+    /// without its data, and the data without its header, whatever the seed:
+    ///
+    /// | overwritten blocks | `torn`, which keeps the names | `pages` |
+    /// |---|---|---|
+    /// | several | keeps the first, and loses the last | loses the first, and keeps the last |
+    /// | one | loses it if appended data survives, and else keeps it | keeps it |
+    fn of(overwritten: &[u64], names: Survival, has_grown: bool) -> Tear {
+        let is_torn = names == Survival::All;
+        match *overwritten {
+            [] => Tear { kept: None, lost: None },
+            [only] if is_torn && has_grown => Tear { kept: None, lost: Some(only) },
+            [only] => Tear { kept: Some(only), lost: None },
+            [first, .., last] if is_torn => Tear { kept: Some(first), lost: Some(last) },
+            [first, .., last] => Tear { kept: Some(last), lost: Some(first) },
         }
-        let kept = draw.below(count);
-        let lost = (kept + 1 + draw.below(count - 1)) % count;
-        Some(Tear { kept: blocks[kept as usize], lost: blocks[lost as usize] })
     }
 }
 

@@ -227,13 +227,26 @@ fn an_outcome_that_is_named_torn_tears_with_every_seed() {
     });
     assert_eq!(appended, [format!("a=old{}rec", "x".repeat(4_090))]);
 
-    let overwritten = outcomes(Model::Ext4, torn, |server| {
-        server.write_at("a", 0, &[b'x'; 8_192]);
-        server.fsync("a");
-        server.write_at("a", 4_095, b"12");
+    let pages = Remains::chosen(aftermath_core::faults::Keeps::Pages);
+    for (remains, left) in [(torn, "1x"), (pages, "x2")] {
+        let overwritten = outcomes(Model::Ext4, remains, |server| {
+            server.write_at("a", 0, &[b'x'; 8_192]);
+            server.fsync("a");
+            server.write_at("a", 4_095, b"12");
+        });
+        let around_the_boundary = overwritten.iter().map(|file| &file["a=".len() + 4_095..][..2]);
+        assert_eq!(Vec::from_iter(around_the_boundary), [left]);
+    }
+}
+
+#[test]
+fn the_outcome_pages_keeps_a_header_without_its_record_with_every_seed() {
+    let pages = Remains::chosen(aftermath_core::faults::Keeps::Pages);
+    let left = outcomes(Model::Ext4, pages, |server| {
+        server.append("a", b" record");
+        server.write_at("a", 0, b"new");
     });
-    let around_the_boundary = overwritten.iter().map(|file| &file["a=".len() + 4_095..][..2]);
-    assert_eq!(Vec::from_iter(around_the_boundary), ["1x", "x2"]);
+    assert_eq!(left, ["a=new"]);
 }
 
 #[test]

@@ -7,7 +7,7 @@
 //! | point | if | outcome |
 //! |---|---|---|
 //! | a write, or a rename | the file has several unsynced pages | `torn` |
-//! | a write | the file has also grown, and was overwritten | `pages` |
+//! | a write | the file was overwritten, and anything else is unsynced too | `pages` |
 //! | a change of a name or a length | some file has unsynced data | `names` |
 //!
 //! This is an estimate: it sees no store into a mapped file, and does not know of `O_SYNC`.
@@ -77,16 +77,20 @@ impl DirtyFiles {
         let first_page = extent.start / PAGE;
         let last_page = (extent.end - 1) / PAGE;
         let untouched = Dirty { first_page, last_page, has_grown: false, is_overwritten: false };
+        let are_others_dirty = self.0.keys().any(|other| other != path);
         let dirty = self.0.entry(path.to_path_buf()).or_insert(untouched);
         dirty.first_page = dirty.first_page.min(first_page);
         dirty.last_page = dirty.last_page.max(last_page);
         dirty.has_grown |= extent.is_last;
         dirty.is_overwritten |= !extent.is_last;
-        match (dirty.can_tear(), dirty.has_grown && dirty.is_overwritten) {
-            (false, _) => Vec::new(),
-            (true, false) => vec![Keeps::Torn],
-            (true, true) => vec![Keeps::Torn, Keeps::Pages],
+        let mut outcomes = Vec::new();
+        if dirty.can_tear() {
+            outcomes.push(Keeps::Torn);
         }
+        if dirty.is_overwritten && (dirty.can_tear() || dirty.has_grown || are_others_dirty) {
+            outcomes.push(Keeps::Pages);
+        }
+        outcomes
     }
 }
 
