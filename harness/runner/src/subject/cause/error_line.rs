@@ -16,6 +16,7 @@ const LINES_MAX: usize = 2_000;
 const LINES_BEFORE_EXIT: usize = 10;
 
 const FATAL_WORDS: [&str; 6] = ["panic", "panicked", "fatal", "ftl", "crit", "critical"];
+const ROUTINE_WORDS: [&str; 6] = ["info", "inf", "notice", "debug", "dbg", "trace"];
 const ERROR_WORDS: [&str; 11] = [
     "error",
     "err",
@@ -40,6 +41,8 @@ pub enum Ending {
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Severity {
+    /// The line itself says that it is no error.
+    Routine,
     Plain,
     Error,
     /// A panic, a fatal message or an exception.
@@ -73,14 +76,19 @@ pub fn last(log: &str, ending: Ending) -> Option<String> {
     let mut best: Option<(Severity, String)> = None;
     for line in lines.iter().rev().take(lines_max) {
         let (level, text) = level_and_text(line);
-        let severity = severity(&format!("{level} {text}"));
+        let mut severity = severity(&format!("{level} {text}"));
+        // Only the very last line can be a node's last words.
+        if best.is_some() && severity == Severity::Plain {
+            severity = Severity::Routine;
+        }
         if best.as_ref().is_none_or(|(most, _)| severity > *most) {
             best = Some((severity, text));
         }
     }
     let (severity, text) = best?;
     let has_chosen_to_exit = ending == Ending::Exited && !start.contains(&ends[1]);
-    (severity > Severity::Plain || has_chosen_to_exit).then(|| printable(&text))
+    (severity > Severity::Plain || (has_chosen_to_exit && severity == Severity::Plain))
+        .then(|| printable(&text))
 }
 
 /// Go does not indent the functions of a stack trace: `main.serve({0xc000010000, 0x3})`.
@@ -128,6 +136,8 @@ fn severity(text: &str) -> Severity {
         Severity::Fatal
     } else if ERROR_WORDS.iter().any(|word| words.contains(word)) {
         Severity::Error
+    } else if ROUTINE_WORDS.iter().any(|word| words.contains(word)) {
+        Severity::Routine
     } else {
         Severity::Plain
     }
@@ -169,6 +179,7 @@ mod tests {
         let rust = "thread 'main' panicked at src/wal.rs:10:5:\nbad checksum\n";
         assert!(last(rust, Ending::Exited).unwrap().ends_with("wal.rs:10:5: bad checksum"));
         assert_eq!(last("Ready\n[aftermath] was killed by signal 11\n", Ending::Exited), None);
+        assert_eq!(last("INFO listening\n[aftermath] exited\n", Ending::Exited), None);
     }
 
     #[test]
