@@ -7,7 +7,7 @@ use aftermath_record::evidence::Unproven;
 use aftermath_record::measure::Extent;
 use aftermath_record::quantity::Quantity;
 use aftermath_record::record::{
-    BETWEEN_HOSTS, CaseName, CaseResult, Record, SERVICE, Status, Time,
+    BETWEEN_HOSTS, CaseName, CaseResult, REAL, Record, SERVICE, Status, Time,
 };
 use aftermath_record::summary::Report;
 use aftermath_record::system::System;
@@ -239,7 +239,7 @@ fn a_model_that_loses_as_expected_is_no_alarm() {
     let expected = table::render(&Report::of(&records, &records.each_ref().map(held)), false);
     assert_eq!(expected.matches(", AS EXPECTED  relay (model of Relay), ").count(), 3);
     assert!(!expected.contains("`drain_within`"), "{expected}");
-    let late = changed(real("a", 0), |run| (run.status, run.counts.lost) = (Status::Broken, 3));
+    let late = changed(losing("a"), |run| run.run.world = REAL.to_owned());
     let of_real_run = table::render(&Report::of(&[late], &[]), false);
     assert!(of_real_run.contains("`drain_within`"), "{of_real_run}");
 }
