@@ -81,7 +81,12 @@ fn a_server_that_waits_for_a_vanished_client_never_recovers() {
 
     buggy.explore(aimed(20).without(&["client-vanish"])).assert_held();
     buggy.explore(crashes()).assert_held();
-    correct.explore(aimed(20).only(&["client-vanish"])).assert_held();
+    let explored = correct.explore(aimed(20));
+    explored.assert_held();
+    assert!(explored.to_string().contains("client-vanish 1"), "{explored}");
+    // Long faults leave 75 silent connections, whose timeouts outlast `drain_within`.
+    let flooded = correct.explore(aimed(20).only(&["client-vanish"]));
+    assert_eq!(flooded.cases()[0].status(), Status::Inconclusive, "{flooded}");
 }
 
 #[test]
