@@ -23,7 +23,10 @@ const LONGEST_PAUSE: Duration = Duration::from_secs(30);
 /// became of them. Returns whether it has waited. It waits once in a run, and never in real time or
 /// without a fault, where waiting would show nothing.
 pub fn wait_out(run: &Run) -> bool {
-    let Some(healed_ns) = outage::healed_ns(run).filter(|_| run.spec.deterministic) else {
+    if !run.spec.deterministic {
+        return false;
+    }
+    let Some(healed_ns) = outage::healed_ns(run) else {
         return false;
     };
     let healed = run.instant(healed_ns);
@@ -36,7 +39,9 @@ pub fn wait_out(run: &Run) -> bool {
         return false;
     }
     // A node that is ready may have failed only once, and the wait is then short.
-    if let Some(why) = operator::why_needed_to_rejoin(run).filter(|_| !not_ready.is_empty()) {
+    if !not_ready.is_empty()
+        && let Some(why) = operator::why_needed_to_rejoin(run)
+    {
         run.recorded.lock().absence = Some(Absence::Excused(why));
         return false;
     }

@@ -55,7 +55,8 @@ impl DirtyFiles {
             FileChange::Write => extent.map_or_else(Vec::new, |extent| self.write(path, extent)),
             FileChange::Rename | FileChange::Create | FileChange::Truncate | FileChange::Remove => {
                 // The new name of a renamed file is not known, so the file is not followed further.
-                let renamed = self.0.remove(path).filter(|_| change == FileChange::Rename);
+                let removed = self.0.remove(path);
+                let renamed = if change == FileChange::Rename { removed } else { None };
                 let mut outcomes = Vec::new();
                 if renamed.is_some() || !self.0.is_empty() {
                     outcomes.push(Keeps::Names);

@@ -201,7 +201,7 @@ impl Watch {
         let Some(point) = self.add(node, now_ns, Action::File(change, name.general), None) else {
             return Reaction::GoOn;
         };
-        if let Some(dirty) = self.dirty.get_mut(node).filter(|_| is_at_risk) {
+        if is_at_risk && let Some(dirty) = self.dirty.get_mut(node) {
             let outcomes = dirty.pass(change, path, extent);
             if !outcomes.is_empty() && index < self.points.list.len() {
                 self.points.partial_outcomes.insert(index, outcomes);
