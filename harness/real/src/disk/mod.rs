@@ -14,6 +14,7 @@
 //! | `device` | the syncs in flight, and what each adds to the store when it ends |
 //! | `remains` | chooses how much of the unsynced changes survives |
 //! | `rebuild` | the folders after a loss of power |
+//! | `tears` | chooses which overwritten pages it keeps |
 //! | `setbacks` | says what that has done to each file |
 //! | `damage` | corrupts or truncates a file |
 
@@ -26,6 +27,7 @@ mod pages;
 mod rebuild;
 mod remains;
 mod setbacks;
+mod tears;
 #[cfg(test)]
 mod tests;
 

@@ -7,6 +7,7 @@ use super::names::{Entry, Id, Kind, unless_gone};
 use super::pages::{PAGE, differences, reserved_length};
 use super::remains::Remains;
 use super::setbacks::Comparison;
+use super::tears::{Tear, Tears};
 use crate::os::guard::{empty_folder, remove_folder};
 use aftermath_core::seed::Draw;
 use aftermath_core::survival::Survival;
@@ -43,6 +44,7 @@ pub fn lose_power(
 ) -> io::Result<Unsynced> {
     let kept = keep_names(disk, model, remains.names, draw)?;
     let mut unsynced = Unsynced { kept, ..Unsynced::default() };
+    let mut tears = Tears::default();
     for root in disk.roots.clone() {
         let tree = disk.lister.tree(std::slice::from_ref(&root))?;
         let aside = root.join(ASIDE);
@@ -51,6 +53,7 @@ pub fn lose_power(
             model,
             remains,
             draw,
+            tears: &mut tears,
             before: BTreeMap::new(),
             placed: BTreeSet::new(),
             unsynced: Unsynced::default(),
@@ -118,6 +121,7 @@ struct Rebuild<'a> {
     model: Model,
     remains: Remains,
     draw: &'a mut Draw,
+    tears: &'a mut Tears,
     aside: &'a Path,
     /// The paths that the server had, and that have not come back yet.
     before: BTreeMap<PathBuf, Entry>,
@@ -224,17 +228,17 @@ impl Rebuild<'_> {
         })?;
         let tear = match data {
             Survival::Part(_) if self.remains.must_tear => {
-                Some(Tear::of(&overwritten, self.remains.names, length > synced))
+                Some(self.tears.next(&overwritten, self.remains))
             }
             _ => None,
         };
         let mut has_lost = length != newest;
         let mut has_kept = length != synced;
         differences([durable, file], 0..length, unit, |at, old| {
-            let survives = match tear {
+            let survives = match &tear {
                 _ if is_appended(at) => true,
-                Some(Tear { kept, .. }) if Some(at) == kept => true,
-                Some(Tear { lost, .. }) if Some(at) == lost => false,
+                Some(Tear { kept, .. }) if kept.contains(&at) => true,
+                Some(Tear { lost, .. }) if Some(at) == *lost => false,
                 // Unless all survives, the last block is lost, so that the loss tests something.
                 None if data != Survival::All && Some(at) == last => false,
                 _ => data.keeps(self.draw),
@@ -280,33 +284,6 @@ impl Rebuild<'_> {
             (Survival::Part(_), Model::Ext4) => cut_off_at(PAGE, self.draw),
             (Survival::Part(_), Model::Harsh) if self.draw.below(2) == 0 => newest,
             (Survival::Part(_), Model::Harsh) => cut_off_at(SECTOR, self.draw),
-        }
-    }
-}
-
-/// The offsets of an overwritten block that survives for certain, and of one that is lost for certain.
-#[derive(Clone, Copy)]
-struct Tear {
-    kept: Option<u64>,
-    lost: Option<u64>,
-}
-
-impl Tear {
-    /// A sweep has one run for `torn` and one for `pages`, so between them they must leave a header
-    /// without its data, and the data without its header, whatever the seed:
-    ///
-    /// | overwritten blocks | `torn`, which keeps the names | `pages` |
-    /// |---|---|---|
-    /// | several | keeps the first, and loses the last | loses the first, and keeps the last |
-    /// | one | loses it if appended data survives, and else keeps it | keeps it |
-    fn of(overwritten: &[u64], names: Survival, has_grown: bool) -> Tear {
-        let is_torn = names == Survival::All;
-        match *overwritten {
-            [] => Tear { kept: None, lost: None },
-            [only] if is_torn && has_grown => Tear { kept: None, lost: Some(only) },
-            [only] => Tear { kept: Some(only), lost: None },
-            [first, .., last] if is_torn => Tear { kept: Some(first), lost: Some(last) },
-            [first, .., last] => Tear { kept: Some(last), lost: Some(first) },
         }
     }
 }

@@ -18,6 +18,8 @@ pub struct Remains {
     /// Whether a file with several unsynced pages keeps some and loses some for certain, if a part
     /// of the data survives. Otherwise chance may keep none.
     pub must_tear: bool,
+    /// Whether such a tear keeps both ends of what was overwritten, and loses a page between them.
+    pub leaves_hole: bool,
 }
 
 const SYNCED: Remains = Remains::SYNCED;
@@ -37,7 +39,8 @@ const HARSH: [Remains; 10] = [
 
 impl Remains {
     /// Only what was synced survives.
-    pub const SYNCED: Remains = Remains { names: Nothing, data: Nothing, must_tear: false };
+    pub const SYNCED: Remains =
+        Remains { names: Nothing, data: Nothing, must_tear: false, leaves_hole: false };
 
     /// The outcome for a seed. The losses of one run should differ, so each has a small `offset`.
     pub fn of_seed(seed: u64, offset: usize, model: Model) -> Remains {
@@ -46,6 +49,11 @@ impl Remains {
             Model::Ext4 => Remains { must_tear: false, ..Remains::chosen(Keeps::in_turn(turn)) },
             Model::Harsh => HARSH[(turn % HARSH.len() as u64) as usize],
         }
+    }
+
+    /// The same for a run with this seed. With one seed in four, `torn` leaves a hole.
+    pub fn with_seed(self, seed: u64) -> Remains {
+        Remains { leaves_hole: self.must_tear && self.names == All && seed % 4 == 3, ..self }
     }
 
     /// The outcome that a fault names. ext4 commits all names together.

@@ -240,6 +240,32 @@ fn an_outcome_that_is_named_torn_tears_with_every_seed() {
 }
 
 #[test]
+fn torn_and_pages_separate_a_header_from_a_record_in_another_file() {
+    use aftermath_core::faults::Keeps;
+    for (keeps, left) in [(Keeps::Torn, "a=old b=new"), (Keeps::Pages, "a=new b=old")] {
+        let outcomes = outcomes(Model::Ext4, Remains::chosen(keeps), |server| {
+            server.append("b", b"old");
+            server.fsync("b");
+            server.write_at("a", 0, b"new");
+            server.write_at("b", 0, b"new");
+        });
+        assert_eq!(outcomes, [left]);
+    }
+}
+
+#[test]
+fn some_seeds_tear_a_hole_into_a_record_whose_ends_survive() {
+    let torn = Remains::chosen(aftermath_core::faults::Keeps::Torn).with_seed(3);
+    let left = outcomes(Model::Ext4, torn, |server| {
+        server.write_at("a", 0, &[b'x'; 3 * 4_096]);
+        server.fsync("a");
+        server.write_at("a", 0, &[b'y'; 3 * 4_096]);
+    });
+    let pages = ["y", "x", "y"].map(|byte| byte.repeat(4_096));
+    assert_eq!(left, [format!("a={}", pages.concat())]);
+}
+
+#[test]
 fn the_outcome_pages_keeps_a_header_without_its_record_with_every_seed() {
     let pages = Remains::chosen(aftermath_core::faults::Keeps::Pages);
     let left = outcomes(Model::Ext4, pages, |server| {

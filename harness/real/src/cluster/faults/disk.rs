@@ -184,12 +184,14 @@ fn choose_remains(model: Model, target: &Target) -> Remains {
     let plan = &target.run.plan;
     let is_at_step = matches!(plan.faults[target.fault].at, HostAt::Step { .. });
     match (model, target.settings().keeps()) {
-        (Model::Ext4, Some(keeps)) => Remains::chosen(keeps),
+        (Model::Ext4, Some(keeps)) => Remains::chosen(keeps).with_seed(plan.seed),
         (Model::Ext4, None) if is_at_step && target.run.spec.archiving.has_one_outcome_at_steps => {
             Remains::SYNCED
         }
         // The findings of sweeps have seed 0, and count on its outcome on whichever node.
-        (Model::Ext4, None) if is_at_step => Remains::chosen(Keeps::in_turn(plan.seed)),
+        (Model::Ext4, None) if is_at_step => {
+            Remains::chosen(Keeps::in_turn(plan.seed)).with_seed(plan.seed)
+        }
         (Model::Ext4, None) | (Model::Harsh, _) => {
             Remains::of_seed(plan.seed, target.fault + target.node.host.number, model)
         }
