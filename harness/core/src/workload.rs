@@ -3,7 +3,7 @@
 
 use crate::application::{ApplicationPlan, Observation};
 use crate::computing::{CHARGES_FILE, Charge, Charging, EarlierCharges, Usage};
-use crate::injection::{HostEnd, HostFault, InjectedFault};
+use crate::injection::{HostAt, HostEnd, HostFault, InjectedFault};
 use crate::points::Points;
 use aftermath_check::{Consumers, Isolation, Model, Operation, Rules, Tenure};
 use aftermath_record::record::Computer;
@@ -96,6 +96,12 @@ pub struct WorkloadPlan {
     pub charging: Charging,
     /// What a run of an application sends and waits for; `None` if clients perform the workload.
     pub application: Option<ApplicationPlan>,
+}
+
+impl WorkloadPlan {
+    pub fn has_fault_at_step(&self) -> bool {
+        self.faults.iter().any(|fault| matches!(fault.at, HostAt::Step { .. }))
+    }
 }
 
 /// The result of one run. Its times are on the clock of the plan.

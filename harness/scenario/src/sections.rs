@@ -163,7 +163,8 @@ pub struct Run {
     /// anyway for `workload.single_leader`, or if `expect` has `split_brain`.
     pub observe_leaders: bool,
     /// Whether a deterministic cluster is ready for a fault at a step although it has none. Adding
-    /// such a fault then changes nothing before that step. An aimed search writes this key.
+    /// such a fault then changes nothing before that step. As with such a fault, the default of
+    /// `workload.overlap` is 0. An aimed search writes this key.
     pub observe_steps: bool,
     /// The faults after which a cluster needs manual intervention to serve again. A deterministic
     /// run that stays down after such faults is inconclusive instead of broken. With "to-rejoin",

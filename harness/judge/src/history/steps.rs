@@ -24,7 +24,7 @@ pub fn describe(
     let Some(spec) = cluster.filter(|spec| spec.deterministic) else {
         return ProgramSteps::default();
     };
-    if !plan.follows_steps {
+    if !plan.has_fault_at_step() {
         let timed_crashes = timed_crashes(plan, recorded, &Roles::of(spec));
         return ProgramSteps { timed_crashes, ..ProgramSteps::default() };
     }

@@ -69,7 +69,7 @@ pub fn execute(run: &'static Run, purpose: Purpose, begun: Instant) -> Result<()
         application::execute(progress)?;
         actions::conclude(run);
         // A step shows that its node is at work, even if that works only with files.
-        if !run.plan.follows_steps {
+        if !run.plan.has_fault_at_step() {
             validity::check_isolated_targets(run);
         }
         return Ok(());
