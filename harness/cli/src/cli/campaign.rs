@@ -4,7 +4,7 @@ use super::args::CampaignArgs;
 use super::exit::Exit;
 use super::failures::{self, ShrinkLimits, Unwritten};
 use super::output::{Output, UsageError, check_real_runs, complain, disagree, screen, wrong};
-use super::progress::Progress;
+use super::progress::{Limits, Progress};
 use super::run::verdict;
 use super::selection::{describe, keep_cases, known, load, require, set_mode};
 use super::{cpu_time, engines, interrupt};
@@ -220,7 +220,8 @@ impl Session<'_> {
             ));
         }
         let expected: Vec<&Expected> = self.plan.cases().map(|(_, case)| &case.expected).collect();
-        let progress = Progress::new(to_do, self.args.time_limit.or(self.args.cpu_limit));
+        let limits = Limits { time: self.args.time_limit, cpu: self.args.cpu_limit };
+        let progress = Progress::new(to_do, limits);
         let disagreement: Mutex<Option<Disagreement>> = Mutex::new(None);
         let timelines = Mutex::new(Vec::new());
         let broken = AtomicBool::new(false);

@@ -1,6 +1,7 @@
 //! Progress: a bar on terminals. Campaigns and long reads also print a line now and then where
 //! stderr is a file.
 
+use super::cpu_time;
 use super::output::complain;
 use aftermath_record::words::clean;
 use aftermath_record::words::plural;
@@ -74,7 +75,7 @@ pub struct Progress {
     watched: bool,
     /// Runs to do.
     runs: u64,
-    time_limit: Option<Duration>,
+    limits: Limits,
     done: AtomicU64,
     failures: AtomicU64,
     /// When the next line is due, seconds.
@@ -82,21 +83,24 @@ pub struct Progress {
 }
 
 impl Progress {
-    pub fn new(runs: u64, time_limit: Option<Duration>) -> Progress {
+    pub fn new(runs: u64, limits: Limits) -> Progress {
         let watched = std::io::stderr().is_terminal();
         let style = "{wide_bar} {pos}/{len} runs, {per_sec}, {msg}, {left} left";
         let bar = shown(ProgressBar::new(runs), style);
         let left = move |state: &ProgressState, text: &mut dyn Write| {
             // Before the first run has ended, only the limit says anything about the end.
-            let needed = time_limit.filter(|_| state.pos() == 0).unwrap_or(state.eta());
-            let left = within_limit(needed, state.elapsed(), time_limit);
+            let needed = match limits.time.or(limits.cpu) {
+                Some(limit) if state.pos() == 0 => limit,
+                _ => state.eta(),
+            };
+            let left = limits.left(needed, state.elapsed(), cpu_time::used());
             _ = write!(text, "{:#}", HumanDuration(left));
         };
         bar.set_style(bar.style().with_key("left", left));
         bar.set_message("0 failures");
         let done = AtomicU64::new(0);
         let failures = AtomicU64::new(0);
-        Progress { bar, watched, runs, time_limit, done, failures, due_s: AtomicU64::new(EVERY_S) }
+        Progress { bar, watched, runs, limits, done, failures, due_s: AtomicU64::new(EVERY_S) }
     }
 
     /// Counts finished runs, and those of them that fail.
@@ -117,8 +121,8 @@ impl Progress {
         if now_s >= due_s && self.due_s.compare_exchange(due_s, next, order, order).is_ok() {
             let rate = self.rate();
             let needed = Duration::try_from_secs_f64(self.runs.saturating_sub(done) as f64 / rate);
-            let left =
-                within_limit(needed.unwrap_or(Duration::MAX), self.elapsed(), self.time_limit);
+            let needed = needed.unwrap_or(Duration::MAX);
+            let left = self.limits.left(needed, self.elapsed(), cpu_time::used());
             let pace =
                 if rate < 1.0 { format!("{:.0}/h", rate * 3600.0) } else { format!("{rate:.0}/s") };
             complain(&format!(
@@ -148,21 +152,51 @@ impl Progress {
     }
 }
 
-/// The time that a campaign has left, if its remaining runs would take `needed`.
-fn within_limit(needed: Duration, elapsed: Duration, time_limit: Option<Duration>) -> Duration {
-    time_limit.map_or(needed, |limit| needed.min(limit.saturating_sub(elapsed)))
+/// The time and the CPU time after which a campaign ends.
+#[derive(Clone, Copy, Default)]
+pub struct Limits {
+    pub time: Option<Duration>,
+    pub cpu: Option<Duration>,
+}
+
+impl Limits {
+    /// The time that a campaign has left, if its remaining runs would take `needed`. It is taken to
+    /// go on using CPU time at the rate that it has had.
+    fn left(self, needed: Duration, elapsed: Duration, cpu_used: Option<Duration>) -> Duration {
+        let mut left = needed;
+        if let Some(limit) = self.time {
+            left = left.min(limit.saturating_sub(elapsed));
+        }
+        if let (Some(limit), Some(used)) = (self.cpu, cpu_used) {
+            let times_as_long = limit.saturating_sub(used).div_duration_f64(used);
+            let until_spent = Duration::try_from_secs_f64(elapsed.as_secs_f64() * times_as_long);
+            left = left.min(until_spent.unwrap_or(Duration::MAX));
+        }
+        left
+    }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
+    fn seconds(seconds: u64) -> Duration {
+        Duration::from_secs(seconds)
+    }
+
     #[test]
     fn no_more_time_is_left_than_the_limit_allows() {
-        let seconds = Duration::from_secs;
-        assert_eq!(within_limit(seconds(900_000), seconds(20), Some(seconds(60))), seconds(40));
-        assert_eq!(within_limit(seconds(5), seconds(20), Some(seconds(60))), seconds(5));
-        assert_eq!(within_limit(seconds(5), seconds(70), Some(seconds(60))), seconds(0));
-        assert_eq!(within_limit(seconds(900), seconds(20), None), seconds(900));
+        let minute = Limits { time: Some(seconds(60)), cpu: None };
+        assert_eq!(minute.left(seconds(900_000), seconds(20), None), seconds(40));
+        assert_eq!(minute.left(seconds(5), seconds(20), None), seconds(5));
+        assert_eq!(minute.left(seconds(5), seconds(70), None), seconds(0));
+        assert_eq!(Limits::default().left(seconds(900), seconds(20), None), seconds(900));
+    }
+
+    #[test]
+    fn a_limit_of_cpu_time_is_reached_sooner_with_more_cores() {
+        let limits = Limits { time: Some(seconds(3_600)), cpu: Some(seconds(160)) };
+        let left = |cpu_s| limits.left(seconds(900_000), seconds(10), Some(seconds(cpu_s)));
+        assert_eq!([left(80), left(5)], [seconds(10), seconds(310)]);
     }
 }
