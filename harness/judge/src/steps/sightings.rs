@@ -1,12 +1,12 @@
 //! Samples the points of a run for the aimed search of a cluster, which aims later faults at them.
 //!
-//! A run has up to half a million points, and at most two of each step are kept. An *episode* is a
+//! A run has up to half a million points, and few of each step are kept. An *episode* is a
 //! group of faults and bursts that belong together, and an *edge* is a time at which one of them
 //! starts, or a fault ends.
 
 use aftermath_core::cluster::{CLIENTS, ClusterSpec};
 use aftermath_core::faults::Keeps;
-use aftermath_core::points::{Action, Message, Point};
+use aftermath_core::points::{Action, FileChange, Message, Point};
 use aftermath_core::seed::{Draw, Seed};
 use aftermath_core::workload::{Burst, Recorded};
 use aftermath_systems::protocol::{MILLISECOND, Nanos};
@@ -18,6 +18,8 @@ use std::collections::BTreeMap;
 pub const NTH_MAX: u64 = 4;
 /// Log lines of a node are one moment unless it does something else between them, or waits so long.
 const SAME_MOMENT_NS: Nanos = 5 * MILLISECOND;
+/// A change of a file belongs to the same work as a rename if it comes within this time.
+const AFTER_RENAME_NS: Nanos = 100 * MILLISECOND;
 
 /// One point of a step.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -46,6 +48,30 @@ pub struct Sighting {
     /// one, such as the write that crosses a page, so these are sampled by themselves.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub keeps: Option<Keeps>,
+    /// The step of a rename, if the sighting stands for the node's first change of a file after that.
+    /// The same write to a log can be routine, or half of storing a snapshot.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub after_rename: Option<String>,
+}
+
+impl Sighting {
+    /// Its class, or that of the rename for which it stands. Threads take turns differently, so many
+    /// changes can be the first after one rename.
+    pub fn aimed_class(&self) -> String {
+        match &self.after_rename {
+            Some(rename) => format!("{}: {rename}", self.role),
+            None => self.class.clone(),
+        }
+    }
+
+    pub fn is_rename(&self) -> bool {
+        self.step.starts_with("rename ")
+    }
+
+    /// Whether the step can leave a file without any content.
+    pub fn leaves_empty_file(&self) -> bool {
+        self.step.starts_with("create ") || self.step.starts_with("truncate ")
+    }
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -57,8 +83,27 @@ pub enum StepKind {
     LogLine,
 }
 
-/// A class, and the outcome of a power loss if the points stand for one.
-type Group = (String, Option<Keeps>);
+/// The points of a class that are sampled together.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct Group {
+    class: String,
+    keeps: Option<Keeps>,
+    is_after_rename: bool,
+    /// Set for renames. They are few, and it matters whether their node had to catch up.
+    node: Option<String>,
+}
+
+impl Group {
+    fn of(sighting: &Sighting) -> Group {
+        let is_by_node = sighting.is_rename() && sighting.keeps.is_none();
+        Group {
+            class: sighting.aimed_class(),
+            keeps: sighting.keeps,
+            is_after_rename: sighting.after_rename.is_some(),
+            node: is_by_node.then(|| sighting.node.clone()),
+        }
+    }
+}
 
 /// The points that are kept of one group.
 struct Kept {
@@ -100,7 +145,7 @@ pub fn sample(stretches: &[Stretch], spec: &ClusterSpec, run: &Recorded, seed: S
     let mut kept: BTreeMap<Group, Kept> = BTreeMap::new();
     let mut ordinary = Vec::new();
     for sighting in walk(stretches, spec, run) {
-        if sighting.episode == 0 && !kept.contains_key(&(sighting.class.clone(), None)) {
+        if sighting.episode == 0 && !ordinary.contains(&sighting.class) {
             ordinary.push(sighting.class.clone());
         }
         keep(&mut kept, sighting, draw);
@@ -114,7 +159,7 @@ pub fn sample(stretches: &[Stretch], spec: &ClusterSpec, run: &Recorded, seed: S
 }
 
 fn keep(kept: &mut BTreeMap<Group, Kept>, sighting: Sighting, draw: &mut Draw) {
-    let group = (sighting.class.clone(), sighting.keeps);
+    let group = Group::of(&sighting);
     let Some(class) = kept.get_mut(&group) else {
         let first = Kept { soonest: sighting.clone(), drawn: sighting, count: 1 };
         kept.insert(group, first);
@@ -142,6 +187,7 @@ fn walk(stretches: &[Stretch], spec: &ClusterSpec, run: &Recorded) -> Vec<Sighti
     let mut stretch = stretches.next().expect("the time before the first fault is a stretch");
     let mut counts: BTreeMap<(&str, &Action, Option<&str>), u64> = BTreeMap::new();
     let mut last_lines: BTreeMap<&str, Nanos> = BTreeMap::new();
+    let mut renames = Renames::default();
     let mut sightings = Vec::new();
     for (index, point) in points {
         while let Some(next) = stretches.next_if(|next| next.starts_at_ns() <= point.at_ns) {
@@ -166,8 +212,12 @@ fn walk(stretches: &[Stretch], spec: &ClusterSpec, run: &Recorded) -> Vec<Sighti
         *nth += 1;
         let at_ns = point.at_ns - stretch.episode_start_ns;
         let is_near = *nth <= NTH_MAX || is_in_burst(stretch.bursts, at_ns);
-        let outcomes = run.points.partial_outcomes.get(&index).filter(|_| kind == StepKind::File);
-        if !is_near && outcomes.is_none() {
+        let outcomes = match kind {
+            StepKind::File => run.points.partial_outcomes.get(&index),
+            _ => None,
+        };
+        let rename = renames.just_before(point);
+        if !is_near && outcomes.is_none() && rename.is_none() {
             continue;
         }
         let sized = size_class(&point.action);
@@ -185,7 +235,11 @@ fn walk(stretches: &[Stretch], spec: &ClusterSpec, run: &Recorded) -> Vec<Sighti
             at_ns,
             nth: *nth,
             keeps: None,
+            after_rename: None,
         };
+        if let Some(rename) = rename {
+            sightings.push(Sighting { after_rename: Some(rename.to_string()), ..sighting.clone() });
+        }
         if is_near {
             sightings.push(sighting.clone());
         }
@@ -194,6 +248,24 @@ fn walk(stretches: &[Stretch], spec: &ClusterSpec, run: &Recorded) -> Vec<Sighti
         }
     }
     sightings
+}
+
+/// For each node, the rename that no other change of a file has followed yet.
+#[derive(Default)]
+struct Renames<'a>(BTreeMap<&'a str, &'a Point>);
+
+impl<'a> Renames<'a> {
+    /// Takes the next point. If that is the first change of a file after a rename, it returns the
+    /// rename.
+    fn just_before(&mut self, point: &'a Point) -> Option<&'a Action> {
+        let rename = match point.action {
+            Action::File(FileChange::Sync | FileChange::Lock, _) => return None,
+            Action::File(FileChange::Rename, _) => self.0.insert(&point.node, point)?,
+            Action::File(..) => self.0.remove(point.node.as_str())?,
+            _ => return None,
+        };
+        (point.at_ns <= rename.at_ns + AFTER_RENAME_NS).then_some(&rename.action)
+    }
 }
 
 fn is_in_burst(bursts: &[Burst], at_ns: Nanos) -> bool {

@@ -43,6 +43,20 @@ impl<Aim: Copy + Ord, T> Queues<Aim, T> {
         })
     }
 
+    /// Counts a turn for a group of an aim, which something else has done the work of.
+    pub fn count_turn(&mut self, aim: Aim, group: &str) {
+        if let Some(group) = self.by_aim.get_mut(&aim).and_then(|queue| queue.0.get_mut(group)) {
+            group.turns += 1;
+        }
+    }
+
+    /// Notes that a turn of a group has come to nothing. It then counts as a third of a turn.
+    pub fn count_miss(&mut self, group: &str) {
+        for group in self.by_aim.values_mut().filter_map(|queue| queue.0.get_mut(group)) {
+            group.misses = group.turns.min(group.misses + 1);
+        }
+    }
+
     /// The aims that have had a candidate.
     pub fn aims(&self) -> impl Iterator<Item = &Aim> {
         self.by_aim.keys()
@@ -62,6 +76,8 @@ struct Group<T> {
     /// Decides between groups that are due at once.
     lot: u64,
     turns: u64,
+    /// Those of the turns that have come to nothing.
+    misses: u64,
     offered: u64,
     candidates: Vec<T>,
 }
@@ -77,7 +93,7 @@ impl<T> Queue<T> {
     pub fn offer(&mut self, group: String, weight: u64, candidate: T, draw: &mut Draw) {
         let group = self.0.entry(group).or_insert_with(|| {
             let lot = draw.below(u64::MAX);
-            Group { weight: 1, lot, turns: 0, offered: 0, candidates: Vec::new() }
+            Group { weight: 1, lot, turns: 0, misses: 0, offered: 0, candidates: Vec::new() }
         });
         group.weight = group.weight.max(weight);
         group.offered += 1;
@@ -91,7 +107,8 @@ impl<T> Queue<T> {
     /// Removes a random candidate of the group that has had the fewest turns for its weight.
     pub fn take(&mut self, draw: &mut Draw) -> Option<T> {
         let open = self.0.values_mut().filter(|group| !group.candidates.is_empty());
-        let due = |group: &Group<T>| ((3 * group.turns + 1) << 16) / group.weight;
+        let due =
+            |group: &Group<T>| ((3 * group.turns - 2 * group.misses + 1) << 16) / group.weight;
         let group = open.min_by_key(|group| (due(group), group.lot))?;
         group.turns += 1;
         Some(group.candidates.swap_remove(draw.below(group.candidates.len() as u64) as usize))
@@ -107,6 +124,23 @@ impl<T> Queue<T> {
 mod tests {
     use super::*;
     use aftermath_core::seed::Seed;
+
+    #[test]
+    fn a_group_whose_turns_come_to_nothing_gets_three_times_as_many() {
+        let mut queues = Queues::new(&[], &[()]);
+        let draw = &mut Seed(0).stream("test");
+        for group in ["hit", "missed"].repeat(50) {
+            queues.offer((), group.into(), 1, group, draw);
+        }
+        let mut misses = 0;
+        for _ in 0..40 {
+            if queues.next(draw, |_, group, _| Some(group)) == Some("missed") {
+                queues.count_miss("missed");
+                misses += 1;
+            }
+        }
+        assert_eq!(misses, 30);
+    }
 
     #[test]
     fn turns_follow_the_weights_and_each_candidate_comes_once() {

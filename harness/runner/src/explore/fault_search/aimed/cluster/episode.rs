@@ -1,5 +1,6 @@
 //! An episode: a few faults and bursts that belong together, with times that count from its start.
 
+use aftermath_core::faults::Effect;
 use aftermath_core::workload::Burst;
 use aftermath_scenario::config::{FaultAt, FaultConfig};
 use aftermath_scenario::values::Time;
@@ -89,6 +90,19 @@ impl Episode {
         edges
     }
 
+    /// Those of its edges at which a node starts again.
+    pub fn restarts(&self) -> Vec<Nanos> {
+        let mut restarts = Vec::new();
+        for (fault, Start { earliest_ns, latest_ns }) in self.faults.iter().zip(self.starts()) {
+            let ends_node =
+                matches!(fault.settings.effect(), Effect::Crash { .. } | Effect::Terminate { .. });
+            if ends_node && earliest_ns == latest_ns {
+                restarts.extend(fault.for_ns.map(|for_ns| earliest_ns + for_ns));
+            }
+        }
+        restarts
+    }
+
     /// The same episode, so much later.
     pub fn delayed(&self, by_ns: Nanos) -> Episode {
         let mut later = self.clone();
@@ -108,13 +122,16 @@ impl Episode {
     }
 
     /// The episode with only the faults for which `is_kept` is set. A fault that follows another
-    /// goes with that one.
+    /// goes with that one. A crash of all nodes stays whole, since a part of it would exceed the
+    /// swarm's limit on nodes that are down.
     pub fn with_only(&self, is_kept: &[bool]) -> Episode {
         let mut faults = Vec::new();
         let mut keeps_previous = false;
         for (fault, is_kept) in self.faults.iter().zip(is_kept) {
             let follows = matches!(fault.at, FaultAt::After { .. });
-            keeps_previous = *is_kept && (keeps_previous || !follows);
+            if fault.at != AT_ONCE {
+                keeps_previous = *is_kept && (keeps_previous || !follows);
+            }
             if keeps_previous {
                 faults.push(fault.clone());
             }

@@ -33,6 +33,8 @@ pub struct Away {
     nodes: BTreeSet<String>,
     /// The time from the step until the last of them returns.
     left_ns: Nanos,
+    /// Whether the node of the step was away itself, earlier in the episode.
+    pub node_has_returned: bool,
 }
 
 /// Draws a relay. It is empty if the cluster or this run's kinds of fault allow none.
@@ -81,7 +83,7 @@ impl Away {
     /// are none, or if the cluster has no node that could stay down instead.
     pub fn at(sighting: &Sighting, episode: &Episode, spec: &ClusterSpec) -> Option<Away> {
         let members = spec.members();
-        let mut away = Away { nodes: BTreeSet::new(), left_ns: 0 };
+        let mut away = Away { nodes: BTreeSet::new(), left_ns: 0, node_has_returned: false };
         for fault in episode.faults.iter().filter(|fault| takes_node_away(fault.settings.entry())) {
             let (FaultAt::Instant(at), Some(for_ns)) = (&fault.at, fault.for_ns) else { continue };
             let node = match (&fault.place, fault.place.targets()) {
@@ -91,6 +93,9 @@ impl Away {
                 (_, [only]) => &only.operator,
                 _ => continue,
             };
+            if *node == sighting.node && at.ns() + for_ns <= sighting.at_ns {
+                away.node_has_returned = true;
+            }
             let is_on = (at.ns()..at.ns() + for_ns).contains(&sighting.at_ns);
             if is_on && *node != sighting.node && members.contains(node) {
                 away.nodes.insert(node.clone());

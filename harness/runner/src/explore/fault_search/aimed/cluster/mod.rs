@@ -87,6 +87,7 @@ const RECOVERIES_KEPT: usize = 63;
 const WAITING_MAX: usize = 3;
 /// A run is complete when so many episodes, and so many traps, have exceeded a limit of the swarm.
 const REJECTIONS_MAX: usize = 50;
+const TRAP_REJECTIONS_MAX: usize = 20;
 
 /// Why an episode is tried. Each aim has a queue, so that the hundreds of lines which a server logs
 /// cannot crowd out its few changes of files.
@@ -153,8 +154,6 @@ pub struct Aimer {
     ordinary: BTreeSet<String>,
     seen: BTreeSet<String>,
     hit: BTreeSet<String>,
-    /// The groups of aimed faults of which one has started.
-    started_groups: BTreeSet<String>,
     /// How long the cluster took to serve all clients again after the latest episodes.
     recoveries_ns: VecDeque<Nanos>,
     planned: u64,
@@ -176,7 +175,6 @@ impl Aimer {
             ordinary: BTreeSet::new(),
             seen: BTreeSet::new(),
             hit: BTreeSet::new(),
-            started_groups: BTreeSet::new(),
             recoveries_ns: VecDeque::new(),
             planned: 0,
             progress: Progress::default(),
@@ -272,25 +270,22 @@ impl Aimer {
             schedule.overlay(absence, swarm, spec);
         }
         let mut rejections = 0;
-        while rejections < REJECTIONS_MAX && schedule.has_room_for_overlay(swarm) {
+        while rejections < TRAP_REJECTIONS_MAX && schedule.has_room_for_overlay(swarm) {
             let Some(trap) = self.traps.next(draw, |_, trap, _| Some(trap)) else { break };
-            let group = trap.0.target().group;
+            let group = trap.shot.target().group;
             if !self.suspects.is_kept(&group, draw) || !trap.set(&mut schedule, tempo, draw) {
+                self.traps.count_miss(&group);
                 rejections += 1;
             }
         }
         schedule
     }
 
-    /// The start of an earlier run with a fault at a step where none of its kind has started yet.
+    /// The start of an earlier run with a fault at a step where few of its kind have started.
     fn replay(&mut self, tempo: &Tempo, draw: &mut Draw) -> Option<Schedule> {
-        let Aimer { replays, started_groups, suspects, .. } = self;
-        let mut build = |aim: Aim, replay: Replay, draw: &mut Draw| {
-            let group = replay.shot.target().group;
-            // A fault at another point of the step may have found nothing to tear or to hand over.
-            let is_open =
-                matches!(aim, Aim::Outcome | Aim::Handover) || !started_groups.contains(&group);
-            if !is_open || !suspects.is_kept(&group, draw) {
+        let Aimer { replays, suspects, .. } = self;
+        let mut build = |_: Aim, replay: Replay, draw: &mut Draw| {
+            if !suspects.is_kept(&replay.shot.target().group, draw) {
                 return None;
             }
             replay.schedule(tempo, draw)
@@ -308,10 +303,7 @@ impl Aimer {
         self.signatures.extend(run.signature);
         let injected = schedule.as_injected(&run.started);
         self.suspects.count(&injected, run.is_broken);
-        for target in injected.into_iter().filter_map(|episode| episode.aim) {
-            self.hit.insert(target.class);
-            self.started_groups.insert(target.group);
-        }
+        self.count_aims(schedule, &injected);
         let joined = schedule.joined(&run.met_a_recovery);
         let bases = joined.as_injected(&run.started);
         let past = Arc::new(PastRun {
@@ -358,6 +350,27 @@ impl Aimer {
         progress.runs_without_news = if has_news { 0 } else { progress.runs_without_news + 1 };
     }
 
+    /// Lets the aimed faults that did not start come again sooner, and the others later. `injected`
+    /// are the parts of the schedule as they have started.
+    fn count_aims(&mut self, schedule: &Schedule, injected: &[Episode]) {
+        for (planned, injected) in schedule.parts().zip(injected) {
+            let Some(target) = &planned.aim else { continue };
+            if injected.aim.is_none() {
+                self.queues.count_miss(&target.group);
+                self.traps.count_miss(&target.group);
+                continue;
+            }
+            self.hit.insert(target.class.clone());
+            if schedule.replayed_seed.is_none() {
+                // An outcome or a handover keeps its replay. At this point of the step, the fault
+                // may have found nothing to tear or to hand over.
+                for aim in [Aim::Ordinary, Aim::File, Aim::LogLine] {
+                    self.replays.count_turn(aim, &target.group);
+                }
+            }
+        }
+    }
+
     fn offer_shots(
         &mut self,
         base: &Arc<Episode>,
@@ -367,13 +380,14 @@ impl Aimer {
     ) {
         let aim = match sighting.kind {
             _ if sighting.keeps.is_some() => Aim::Outcome,
-            _ if self.ordinary.contains(&sighting.class) => Aim::Ordinary,
+            _ if self.ordinary.contains(&sighting.aimed_class()) => Aim::Ordinary,
             StepKind::File => Aim::File,
             StepKind::LogLine => Aim::LogLine,
             StepKind::Send | StepKind::Answer | StepKind::Receipt => Aim::Message,
         };
-        // Only a replay finds the one write in a hundred that crosses a page.
-        let needs_replay = sighting.keeps.is_some() && sighting.nth > NTH_MAX;
+        // Only a replay finds the one write in a hundred that follows a rename or crosses a page.
+        let needs_replay =
+            sighting.after_rename.is_some() || (sighting.keeps.is_some() && sighting.nth > NTH_MAX);
         let is_shallow = base.until(sighting.at_ns).depth() < DEPTH_MAX;
         let span = self.swarm.span();
         let away = Away::at(&sighting, base, &self.spec);
@@ -394,7 +408,7 @@ impl Aimer {
             }
             // A size that a message has had only once will hardly come again by chance.
             if TRAP_CYCLE.contains(&aim) && (sighting.has_telling_name || sighting.nth > 1) {
-                self.traps.offer(aim, group, weight, Trap(shot), draw);
+                self.traps.offer(aim, group, weight, Trap::new(shot, base), draw);
             }
         }
     }

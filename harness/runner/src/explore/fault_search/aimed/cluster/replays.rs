@@ -2,7 +2,7 @@
 //!
 //! An episode leads to a rare step only now and then, because elections and timers differ in each
 //! run. With the same seed and the same faults the step comes again, so the fault starts. That costs
-//! a part of a run for one fault, so replays are for the steps that no other fault has met.
+//! a part of a run for one fault, so replays go first to the steps that no other fault has met.
 
 use super::random::Tempo;
 use super::schedule::Schedule;

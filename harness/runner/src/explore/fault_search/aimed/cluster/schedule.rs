@@ -1,8 +1,8 @@
 //! The episodes of one run, in a row, and the faults that overlay them, within the limits of the swarm.
 
 use super::episode::{DEPTH_MAX, Episode};
-use crate::plan::swarm::hosts::most_down_if;
-use aftermath_core::cluster::{Action, ClusterSpec, OPTIONAL_TARGET_WAIT_NS};
+use crate::plan::swarm::hosts::{host, most_down_if};
+use aftermath_core::cluster::{Action, ClusterSpec, OPTIONAL_TARGET_WAIT_NS, STEP_NODE};
 use aftermath_core::faults;
 use aftermath_core::workload::Burst;
 use aftermath_scenario::config::{FaultAt, FaultConfig, Swarm};
@@ -153,6 +153,13 @@ impl Schedule {
         edges
     }
 
+    /// Those of these times at which a node starts again.
+    pub(super) fn restarts(&self, swarm: &Swarm) -> Vec<Nanos> {
+        let mut restarts = self.whole().restarts();
+        restarts.retain(|at_ns| swarm.span().contains(at_ns));
+        restarts
+    }
+
     /// Leaves time before the next episode, which starts at a whole millisecond.
     pub(super) fn wait(&mut self, pause_ns: Nanos) {
         self.free_from_ns = (self.free_from_ns + pause_ns + 1).next_multiple_of(MILLISECOND);
@@ -190,7 +197,7 @@ impl Schedule {
         injected
     }
 
-    fn parts(&self) -> impl Iterator<Item = &Episode> {
+    pub(super) fn parts(&self) -> impl Iterator<Item = &Episode> {
         self.episodes.iter().map(|(_, episode)| episode).chain(&self.overlays)
     }
 
@@ -218,11 +225,19 @@ impl Schedule {
     fn most_down(&self, spec: &ClusterSpec) -> usize {
         let whole = self.whole();
         let mut outages = Vec::new();
+        let mut first_of_chain = 0;
         for (number, (fault, start)) in whole.faults.iter().zip(whole.starts()).enumerate() {
+            if !matches!(fault.at, FaultAt::After { .. }) {
+                first_of_chain = number;
+            }
             if whole.hits_several(number) {
                 continue;
             }
             let mut outage = fault.clone();
+            if fault.place == host(STEP_NODE) {
+                // The faults that follow one step hit one node, whichever that is.
+                outage.place = host(&format!("{STEP_NODE} {first_of_chain}"));
+            }
             let action = fault.settings.action().and_then(|name| spec.action(name));
             if let Some(action) = action.filter(|action| action.restarts) {
                 outage.settings = (faults::of(FaultKind::ProcessCrash).default)();

@@ -3,7 +3,7 @@
 
 use super::episode::{Episode, Target};
 use super::handover::Away;
-use super::random::{Tempo, between};
+use super::random::{Tempo, between, pick};
 use super::sightings::{Sighting, StepKind};
 use crate::plan::swarm::hosts::{end, host};
 use aftermath_core::cluster::{OTHERS, STEP_NODE, STEP_PEER};
@@ -31,6 +31,12 @@ const ON_NAMED_NODE: u64 = 2;
 const CRASH_IN_STALL: u64 = 2;
 /// A rename says that a state is complete, so a recovery trusts it.
 const RENAME_WEIGHT: u64 = 16;
+/// An empty file is the state that a recovery expects least.
+const EMPTY_FILE_WEIGHT: u64 = 16;
+/// The change after a rename is often half of a change of several files. Only replays reach it.
+const AFTER_RENAME_WEIGHT: u64 = 32;
+/// A handover is so many times likelier if its node has been away, and so has had to catch up.
+const CATCH_UP_FACTOR: u64 = 4;
 
 /// A kind of fault for a step.
 #[derive(Clone)]
@@ -44,8 +50,15 @@ pub struct Shot {
 impl Shot {
     /// What it tries.
     pub fn target(&self) -> Target {
-        let Sighting { class, keeps, .. } = &*self.sighting;
-        let group = format!("{} {keeps:?} {} {class}", self.kind.name, self.away.is_some());
+        let Sighting { class, keeps, after_rename, .. } = &*self.sighting;
+        let manner = match &self.away {
+            Some(away) if away.node_has_returned => "as a handover after a return at",
+            Some(_) => "as a handover at",
+            None if after_rename.is_some() => "after",
+            None => "at",
+        };
+        let group =
+            format!("{} {keeps:?} {manner} {}", self.kind.name, self.sighting.aimed_class());
         Target { class: class.clone(), group }
     }
 }
@@ -56,14 +69,21 @@ pub fn rate(sighting: &Arc<Sighting>, away: Option<Away>, swarm: &Swarm) -> Vec<
     if swarm.targets.as_ref().is_some_and(|targets| !targets.contains(&sighting.node)) {
         return Vec::new();
     }
-    let may_hand_over = swarm.all_at_once && swarm.targets.is_none() && sighting.keeps.is_none();
-    let away = away.filter(|_| may_hand_over && sighting.kind == StepKind::File);
+    let may_hand_over = swarm.all_at_once
+        && swarm.targets.is_none()
+        && sighting.kind == StepKind::File
+        && sighting.keeps.is_none()
+        && sighting.after_rename.is_none();
     let mut rated = Vec::new();
     for kind in swarm.kinds() {
         let shot = Shot { sighting: Arc::clone(sighting), kind, away: None };
-        if away.is_some() && is_crash(kind) {
-            let weight = if is_rename(sighting) { RENAME_WEIGHT } else { 1 };
-            rated.push((Shot { away: away.clone(), ..shot.clone() }, weight));
+        if may_hand_over
+            && is_crash(kind)
+            && let Some(away) = &away
+        {
+            let weight = if sighting.is_rename() { RENAME_WEIGHT } else { 1 };
+            let factor = if away.node_has_returned { CATCH_UP_FACTOR } else { 1 };
+            rated.push((Shot { away: Some(away.clone()), ..shot.clone() }, weight * factor));
         }
         rated.push((shot, weight(kind, sighting)));
     }
@@ -76,16 +96,16 @@ fn is_crash(kind: &FaultEntry) -> bool {
     ["process-crash", "power-loss"].contains(&kind.name)
 }
 
-fn is_rename(sighting: &Sighting) -> bool {
-    sighting.step.starts_with("rename ")
-}
-
 fn weight(kind: &FaultEntry, sighting: &Sighting) -> u64 {
     use StepKind::{Answer, File, LogLine, Receipt, Send};
     if let Some(keeps) = sighting.keeps {
         return if kind.name == "power-loss" { weight_of_outcome(keeps, sighting) } else { 0 };
     }
+    if sighting.after_rename.is_some() {
+        return if kind.name == "process-crash" { AFTER_RENAME_WEIGHT } else { 0 };
+    }
     match (kind.name, sighting.kind) {
+        ("process-crash", File) if sighting.leaves_empty_file() => EMPTY_FILE_WEIGHT,
         // A reply is a promise, and a change of a file may be half of one.
         ("power-loss", Answer) => 8,
         ("process-crash" | "power-loss", File) => 4,
@@ -105,7 +125,7 @@ fn weight(kind: &FaultEntry, sighting: &Sighting) -> u64 {
 
 fn weight_of_outcome(keeps: Keeps, sighting: &Sighting) -> u64 {
     match keeps {
-        Keeps::Names if is_rename(sighting) => RENAME_WEIGHT,
+        Keeps::Names if sighting.is_rename() => RENAME_WEIGHT,
         Keeps::Torn => 8,
         Keeps::Names | Keeps::Pages | Keeps::Synced | Keeps::Everything => 1,
     }
@@ -130,11 +150,14 @@ pub fn add(base: &Episode, shot: &Shot, tempo: &Tempo, draw: &mut Draw) -> Optio
 pub fn trap(
     [from_ns, until_ns]: [Nanos; 2],
     shot: &Shot,
+    follows_restart: bool,
     tempo: &Tempo,
     draw: &mut Draw,
 ) -> Option<Episode> {
     let sighting = &*shot.sighting;
-    let is_named = tempo.swarm.targets.is_some() || draw.below(ON_NAMED_NODE) == 0;
+    // Another node may restart in this run.
+    let is_named =
+        tempo.swarm.targets.is_some() || (!follows_restart && draw.below(ON_NAMED_NODE) == 0);
     let nodes = if is_named { &sighting.node } else { &sighting.role };
     // A rare step may come only once.
     let nth = if draw.below(2) == 0 { 1 } else { sighting.nth };
@@ -205,7 +228,8 @@ fn faults_at(at: FaultAt, shot: &Shot, tempo: &Tempo, draw: &mut Draw) -> Option
     }
     let mut faults = tempo.stagger(fault, draw);
     faults.extend(crash);
-    if matches!(sighting.keeps, Some(Keeps::Torn | Keeps::Pages)) {
+    let has_room = faults.len() < tempo.swarm.most as usize;
+    if has_room && matches!(sighting.keeps, Some(Keeps::Torn | Keeps::Pages)) {
         faults.extend(crash_after_recovery(&faults, tempo, draw));
     }
     Some(faults)
@@ -286,10 +310,8 @@ fn crash_after_recovery(
     crash_after((down_ns + tempo.settle_ns).next_multiple_of(MILLISECOND), tempo, draw)
 }
 
-/// A crash or a power loss of the step's node, if the swarm has such a kind.
+/// A crash or a power loss of the step's node, if this run has such a kind.
 fn crash_after(after_ns: Nanos, tempo: &Tempo, draw: &mut Draw) -> Option<FaultConfig> {
-    let mut kinds = tempo.swarm.kinds();
-    kinds.retain(|kind| is_crash(kind));
-    let kind = kinds.get(draw.below(kinds.len() as u64) as usize)?;
+    let kind = *pick(draw, &tempo.kinds_where(is_crash))?;
     tempo.fault(kind, host(STEP_NODE), FaultAt::After { after: Time(after_ns) }, draw)
 }

@@ -1,6 +1,6 @@
 //! What the search keeps of a run: the steps and kinds of log line that its episodes have shown.
 //!
-//! A run has up to half a million points. Two of each step are kept, so a campaign can store the
+//! A run has up to half a million points. Few of each step are kept, so a campaign can store the
 //! sightings of every run and resume from them.
 
 pub use aftermath_judge::steps::sightings::{NTH_MAX, Sighting, StepKind};
@@ -58,6 +58,7 @@ impl Sightings {
         let Sample { mut ordinary, mut steps } = sample(&stretches(&joined), spec, run, Seed(seed));
         ordinary.retain(|class| !is_secret(class));
         steps.retain(|sighting| !is_secret(&sighting.step));
+        steps.retain(|sighting| !sighting.after_rename.as_deref().is_some_and(is_secret));
         let started_ns = started_ns(&schedule.faults(), run);
         Sightings {
             started: started_ns.iter().map(Option::is_some).collect(),

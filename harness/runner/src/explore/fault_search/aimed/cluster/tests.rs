@@ -1,9 +1,11 @@
 //! Searches of a made-up cluster, whose restarted nodes rename a file 30 ms after they start.
 
+use super::episode::{AT_ONCE, Episode};
 use super::styles::Style;
 use super::{Aimer, PlannedRun, Schedule, Sightings};
 use aftermath_core::Registry;
 use aftermath_core::cluster::ClusterSpec;
+use aftermath_core::faults::Keeps;
 use aftermath_core::hosts::{Capabilities, Hosts, InjectedFault, Request, Response, RunError};
 use aftermath_core::points::{Action, FileChange, Point};
 use aftermath_core::workload::Recorded;
@@ -170,7 +172,8 @@ fn after_a_handover_the_node_that_has_stayed_up_returns_last() {
     let mut handovers = 0;
     for schedule in search(&swarm, &spec, 40) {
         for (_, episode) in &schedule.episodes {
-            let is_handover = episode.aim.as_ref().is_some_and(|aim| aim.group.contains("true"));
+            let is_handover =
+                episode.aim.as_ref().is_some_and(|aim| aim.group.contains("handover"));
             let Some([first, others @ ..]) = episode.faults.last_chunk::<3>() else { continue };
             if is_handover && matches!(first.at, FaultAt::Step { .. }) {
                 assert_eq!(others.iter().filter(|it| it.for_ns > first.for_ns).count(), 1);
@@ -206,6 +209,84 @@ fn a_step_that_no_fault_has_met_is_aimed_at_with_the_seed_and_the_faults_of_its_
         let alike = sharing.filter(|(_, run)| renames_before(run) == renames_before(&replay));
         assert!(alike.count() >= 2, "no other run of seed {seed} starts as this one does");
     }
+}
+
+/// A run as [`run_of`] makes it, in which each node also writes to its log every 10 ms.
+fn run_with_writes(faults: &[FaultConfig]) -> Recorded {
+    let mut run = run_of(faults);
+    for node in ["n1", "n2", "n3"] {
+        run.points.list.extend((1..2_000).map(|nth| Point {
+            at_ns: nth * 10 * MILLISECOND + 1,
+            node: node.to_string(),
+            action: Action::File(FileChange::Write, "log".to_string()),
+            peer: None,
+            nth,
+        }));
+    }
+    run
+}
+
+/// The faults that the replays of a search add, which begin with the one at a step.
+fn shots_of_replays(swarm_keys: &str, run_of: fn(&[FaultConfig]) -> Recorded) -> Vec<Episode> {
+    let (swarm, spec) = cluster(swarm_keys);
+    let mut aimer = Aimer::new(&swarm, &spec);
+    let mut shots = Vec::new();
+    for seed in 0..40 {
+        let planned = aimer.plan(seed).expect("the targets exist");
+        let schedule = &planned.schedule;
+        let run = run_of(&schedule.faults());
+        if schedule.replayed_seed.is_some() {
+            shots.extend(schedule.parts().last().cloned());
+        }
+        aimer.study(seed, &planned, Sightings::of(schedule, &spec, &run, (seed, None), &|_| false));
+    }
+    shots
+}
+
+fn is_aimed_at(words: &str, shot: &Episode) -> bool {
+    shot.aim.as_ref().is_some_and(|aim| aim.group.contains(words))
+}
+
+#[test]
+fn of_thousands_of_writes_to_a_log_a_replay_hits_the_one_after_a_rename() {
+    let shots = shots_of_replays("kinds = ['process-crash']\nat_most_down = 3", run_with_writes);
+    let shot = shots.iter().find(|shot| is_aimed_at("after n: rename epoch", shot));
+    let at = &shot.expect("a replay has that aim").faults[0].at;
+    // The node has restarted 30 ms before its rename, and has written three times since.
+    assert!(matches!(at, FaultAt::Step { step, nth: Some(..=4), .. } if step == "write log"));
+}
+
+#[test]
+fn a_second_crash_of_a_node_with_a_torn_write_counts_as_no_second_node() {
+    fn run_with_late_tear(faults: &[FaultConfig]) -> Recorded {
+        let mut run = run_with_writes(faults);
+        let index = run.points.list.iter().position(|point| point.nth == 1_000);
+        run.points.partial_outcomes.insert(index.expect("it has that write"), vec![Keeps::Torn]);
+        run
+    }
+    let (swarm, spec) = cluster("kinds = ['power-loss']");
+    let mut aimer = Aimer::new(&swarm, &spec);
+    // After a run without faults, the write lies 9 s behind the last edge.
+    let mut calm = aimer.plan(0).expect("the targets exist");
+    calm.schedule = Schedule::new(&swarm);
+    calm.schedule.episodes.push((swarm.span().start, Episode::default()));
+    let run = run_with_late_tear(&[]);
+    aimer.study(0, &calm, Sightings::of(&calm.schedule, &spec, &run, (0, None), &|_| false));
+
+    let later = (1..10).map(|seed| aimer.plan(seed).expect("the targets exist").schedule);
+    let shots = Vec::from_iter(later.filter_map(|schedule| schedule.parts().last().cloned()));
+    let shot = shots.iter().find(|shot| is_aimed_at("Torn", shot));
+    assert_eq!(shot.expect("a replay tears the write").faults.len(), 2);
+}
+
+#[test]
+fn a_crash_of_all_nodes_stays_whole_although_one_of_them_was_down() {
+    let (swarm, spec) = cluster("kinds = ['process-crash']");
+    let crash = search(&swarm, &spec, 1)[0].faults().remove(0);
+    let further = FaultConfig { at: AT_ONCE, ..crash.clone() };
+    let faults = vec![crash, further.clone(), further];
+    let episode = Episode { faults, ..Episode::default() };
+    assert_eq!(episode.with_only(&[true, false, true]), episode);
 }
 
 #[test]
