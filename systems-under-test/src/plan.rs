@@ -209,6 +209,8 @@ pub struct Settings {
     pub control_bytes: u64,
     /// Modelled size of one keyed entry of operator state, bytes.
     pub entry_bytes: u64,
+    /// The speed at which a processor serializes state; 0 if that takes no time.
+    pub serialize_bytes_per_s: u64,
     /// The number of the job's tuples or entries that each simulated one stands for. Sizes and
     /// service times include it.
     pub scale: u64,

@@ -98,6 +98,7 @@ const NAMES: &[&str] = &[
     "stall-shifts-a-clock-window",
     "standby-paused-during-a-repair",
     "startup-suspicion",
+    "starved-by-its-standby",
     "stranded-half-way",
     "timer-after-the-input",
     "timer-after-the-savepoint",

@@ -96,6 +96,7 @@ fn settings(config: &RunConfig) -> Settings {
         heartbeat_bytes: config.cluster.sizes.heartbeat,
         control_bytes: config.cluster.sizes.control,
         entry_bytes: config.cluster.sizes.entry,
+        serialize_bytes_per_s: config.cluster.storage.serialize_bytes_per_s,
         scale: config.scale,
         duplicates_free: config.cluster.protection.duplicate_cost == DuplicateCost::Free,
         transaction_timeout: config.cluster.sink.transaction_timeout.ns(),

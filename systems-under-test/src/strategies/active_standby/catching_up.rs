@@ -15,6 +15,10 @@
 //! ```
 
 use crate::prelude::*;
+use crate::protocol::SECOND;
+
+/// Keeps the time of the next request from overflowing, however slow the serializing is.
+const PAUSE_MAX: Nanos = 24 * 3_600 * SECOND;
 
 /// What a restarted standby collects while it waits for the primary's state.
 #[derive(Clone, Default)]
@@ -52,4 +56,15 @@ impl CatchingUp {
             feed.is_some_and(|(_, start)| snapshot.covers().includes(start))
         })
     }
+}
+
+/// How long the standby waits before it asks for a newer state than this one.
+///
+/// The primary processes no input while it serializes its state. If the requests came faster than
+/// that, its state would never get newer. So the pause leaves it at least half of its time.
+pub(super) fn pause_after(snapshot: &Snapshot, plan: &Plan) -> Nanos {
+    let bytes = snapshot.total_bytes(plan);
+    let serializing =
+        bytes.saturating_mul(SECOND).checked_div(plan.settings.serialize_bytes_per_s).unwrap_or(0);
+    plan.settings.heartbeat_every.max(serializing.saturating_mul(2).min(PAUSE_MAX))
 }
