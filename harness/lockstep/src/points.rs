@@ -89,12 +89,15 @@ impl World {
         if let (Some(host), Outcome::Done(result @ 0..)) = (host, &outcome)
             && let Some((change, path)) = self.file_change(call)
         {
-            let mut extent = None;
-            if change == FileChange::Write && self.supervisor.watches_extents() {
-                let fd = self.wait_state(call).changed_fd;
-                extent = fd.and_then(|fd| extent_of(call, fd, *result as u64));
+            let state = self.wait_state(call);
+            let written_fd = state.changed_fd.filter(|_| change == FileChange::Write);
+            let extent = (written_fd.zip(state.earlier_length))
+                .and_then(|(fd, length)| extent_of(call, fd, *result as u64, length));
+            let reaction = self.report(host, Event::File { change, path, extent });
+            if let Some(fd) = written_fd.filter(|_| reaction == Reaction::Halt) {
+                self.supervisor
+                    .note_last_write(host, call.thread.file(&format!("fd/{fd}")).as_ref());
             }
-            self.report(host, Event::File { change, path, extent });
         }
         if let (Some(host), Outcome::Done(count @ 1..)) = (host, &outcome)
             && matches!(call.number, SYS_write | SYS_writev)
@@ -228,7 +231,7 @@ fn change_by_descriptor(call: &Call) -> FileChange {
 }
 
 /// Where a call has just written `count` bytes to a file; `None` if it has written none.
-fn extent_of(call: &Call, fd: c_int, count: u64) -> Option<Extent> {
+fn extent_of(call: &Call, fd: c_int, count: u64, earlier_length: u64) -> Option<Extent> {
     if count == 0 {
         return None;
     }
@@ -241,8 +244,7 @@ fn extent_of(call: &Call, fd: c_int, count: u64) -> Option<Extent> {
             about.lines().next()?.strip_prefix("pos:")?.trim().parse().ok()?
         }
     };
-    let length = std::fs::metadata(call.thread.file(&format!("fd/{fd}"))).ok()?.len();
-    Some(Extent { start: end.checked_sub(count)?, end, is_last: end >= length })
+    Some(Extent { start: end.checked_sub(count)?, end, earlier_length })
 }
 
 /// The path of an open file, as its host sees it. A file that has no name any more has none.

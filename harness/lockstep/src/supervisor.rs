@@ -75,6 +75,9 @@ pub trait Supervisor {
     /// Takes a call that has set the length of a file.
     fn note_cut(&mut self, host: usize, cut: &Cut) -> io::Result<()>;
 
+    /// Takes the file whose write was the last call of a host before a halt.
+    fn note_last_write(&mut self, host: usize, file: &Path);
+
     /// The time at which the run is to stop for good, once that is known.
     fn stop_ns(&self) -> Option<i64>;
 
@@ -146,8 +149,8 @@ pub struct Extent {
     pub start: u64,
     /// The offset after its last byte.
     pub end: u64,
-    /// Whether the file ends there too, as it does after an append.
-    pub is_last: bool,
+    /// The length that the file had before the call.
+    pub earlier_length: u64,
 }
 
 /// What becomes of a program after an [`Event`].

@@ -83,6 +83,8 @@ pub struct Wait {
     pub futex: Option<Futex>,
     /// The descriptor of the file that it has created or changed.
     pub changed_fd: Option<i32>,
+    /// The length of that file before a write, if the supervisor watches extents.
+    pub earlier_length: Option<u64>,
 }
 
 #[derive(Clone, Copy)]

@@ -283,6 +283,10 @@ impl World {
             return Ok(Outcome::Blocked(OnSignal::KeepsWaiting));
         }
         let write = self.synchronous_write(call, fd, mode)?;
+        if self.supervisor.watches_extents() {
+            let about = std::fs::metadata(proc_path(call, fd));
+            self.wait_state(call).earlier_length = about.ok().map(|about| about.len());
+        }
         let result = self.run_and_note_cut(call)?;
         if result >= 0 {
             self.stamp(call, fd, inode);

@@ -13,6 +13,7 @@ use std::path::{Path, PathBuf};
 
 const NAMES: &str = "names";
 const CUTS: &str = "cuts";
+const LAST_WRITE: &str = "last-write";
 
 /// A rename between two folders may escape one listing, so it is repeated up to so often.
 const LISTINGS_MAX: usize = 5;
@@ -91,6 +92,15 @@ impl Durable {
 
     fn memory_mark(&self, file: &Metadata) -> PathBuf {
         self.store.join(format!("{:x}-{:x}.memory", file.dev(), file.ino()))
+    }
+
+    /// Notes that a fault has stopped the server right after a write to a file.
+    pub fn note_last_write(&self, file: &Path) -> io::Result<()> {
+        fs::write(self.store.join(LAST_WRITE), Id::of(&fs::metadata(file)?)?.to_string())
+    }
+
+    pub(super) fn was_written_last(&self, file: Id) -> bool {
+        fs::read_to_string(self.store.join(LAST_WRITE)).is_ok_and(|id| id == file.to_string())
     }
 
     /// Lets a loss of power keep all writes to a file, because its synchronous ones cannot be seen.

@@ -198,13 +198,14 @@ impl Rebuild<'_> {
             durable.set_len(length)?;
         }
         let file = File::options().read(true).write(true).open(kept)?;
-        self.revert(&file, &durable, data, path)?;
+        self.revert(entry.id, &file, &durable, data, path)?;
         file.set_permissions(about.permissions())
     }
 
     /// Takes from a file the part of its unsynced data that does not survive.
     fn revert(
         &mut self,
+        id: Id,
         file: &File,
         durable: &File,
         data: Survival,
@@ -212,11 +213,15 @@ impl Rebuild<'_> {
     ) -> io::Result<()> {
         let synced = durable.metadata()?.len();
         let newest = file.metadata()?.len();
-        let length = self.surviving_length(synced, newest, data);
+        let length = self.surviving_length(id, synced, newest, data);
         let unit = if self.model == Model::Harsh { SECTOR } else { PAGE };
         // On ext4, a file grows only over data that has been written.
         let is_appended =
             |at: u64| self.model == Model::Ext4 && length > synced && at + unit > synced;
+        if self.remains.must_tear && length < newest {
+            // What is cut off anyway must not make the last page look overwritten.
+            file.set_len(length)?;
+        }
         let mut last = None;
         let mut overwritten = Vec::new();
         differences([durable, file], 0..length, unit, |at, _| {
@@ -268,7 +273,7 @@ impl Rebuild<'_> {
     }
 
     /// The length that survives of a file which has grown from `synced` to `newest` bytes.
-    fn surviving_length(&mut self, synced: u64, newest: u64, data: Survival) -> u64 {
+    fn surviving_length(&mut self, id: Id, synced: u64, newest: u64, data: Survival) -> u64 {
         let cut_off_at = |unit: u64, draw: &mut Draw| {
             ((synced + draw.below(newest - synced)) / unit * unit).max(synced)
         };
@@ -279,7 +284,10 @@ impl Rebuild<'_> {
             // The length is in the journal, which has been committed only if the names survive.
             (Survival::Part(_), Model::Ext4) if self.remains.names != Survival::All => synced,
             (Survival::Part(_), Model::Ext4) if self.remains.must_tear => {
-                page_boundary_between(synced, newest, self.draw).unwrap_or(synced)
+                // An append within one page cannot be cut. The last one survives, and so overtakes
+                // the earlier writes to other files.
+                let whole_or_nothing = if self.disk.was_written_last(id) { newest } else { synced };
+                page_boundary_between(synced, newest, self.draw).unwrap_or(whole_or_nothing)
             }
             (Survival::Part(_), Model::Ext4) => cut_off_at(PAGE, self.draw),
             (Survival::Part(_), Model::Harsh) if self.draw.below(2) == 0 => newest,

@@ -301,4 +301,11 @@ impl Supervisor for Faults {
     fn note_cut(&mut self, host: usize, cut: &Cut) -> io::Result<()> {
         self.disks[host].syncs.as_mut().map_or(Ok(()), |syncs| syncs.disk.note_cut(cut))
     }
+
+    fn note_last_write(&mut self, host: usize, file: &Path) {
+        if let Some(syncs) = &self.disks[host].syncs {
+            // A file that has no identity is on no disk of a node.
+            _ = syncs.disk.durable.note_last_write(file);
+        }
+    }
 }

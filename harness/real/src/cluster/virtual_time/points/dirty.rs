@@ -8,21 +8,29 @@
 //! |---|---|---|
 //! | a write, or a rename | the file has several unsynced pages | `torn` |
 //! | a write | the file was overwritten, and anything else is unsynced too | `pages` |
+//! | a write | the file and another one were overwritten | `torn` |
+//! | an append | another file has unsynced data, and the node has synced both before | `torn` |
 //! | a change of a name or a length | some file has unsynced data | `names` |
+//!
+//! The earlier syncs leave out a server's own log, which always has unsynced data.
 //!
 //! This is an estimate: it sees no store into a mapped file, and does not know of `O_SYNC`.
 
 use aftermath_core::faults::Keeps;
 use aftermath_core::points::FileChange;
 use aftermath_lockstep::Extent;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 const PAGE: u64 = 4096;
 
 /// The files of one node that have unsynced data.
 #[derive(Default)]
-pub struct DirtyFiles(BTreeMap<PathBuf, Dirty>);
+pub struct DirtyFiles {
+    files: BTreeMap<PathBuf, Dirty>,
+    /// The files that the node has synced at some time.
+    ever_synced: BTreeSet<PathBuf>,
+}
 
 #[derive(Clone, Copy)]
 struct Dirty {
@@ -48,17 +56,17 @@ impl DirtyFiles {
     ) -> Vec<Keeps> {
         let Some(path) = path else {
             // Only a sync of many files has no path.
-            self.0.clear();
+            self.files.clear();
             return Vec::new();
         };
         match change {
             FileChange::Write => extent.map_or_else(Vec::new, |extent| self.write(path, extent)),
             FileChange::Rename | FileChange::Create | FileChange::Truncate | FileChange::Remove => {
                 // The new name of a renamed file is not known, so the file is not followed further.
-                let removed = self.0.remove(path);
+                let removed = self.files.remove(path);
                 let renamed = if change == FileChange::Rename { removed } else { None };
                 let mut outcomes = Vec::new();
-                if renamed.is_some() || !self.0.is_empty() {
+                if renamed.is_some() || !self.files.is_empty() {
                     outcomes.push(Keeps::Names);
                 }
                 if renamed.is_some_and(Dirty::can_tear) {
@@ -67,7 +75,8 @@ impl DirtyFiles {
                 outcomes
             }
             FileChange::Sync => {
-                self.0.remove(path);
+                self.files.remove(path);
+                self.ever_synced.insert(path.to_path_buf());
                 Vec::new()
             }
             FileChange::Lock => Vec::new(),
@@ -78,17 +87,24 @@ impl DirtyFiles {
         let first_page = extent.start / PAGE;
         let last_page = (extent.end - 1) / PAGE;
         let untouched = Dirty { first_page, last_page, has_grown: false, is_overwritten: false };
-        let are_others_dirty = self.0.keys().any(|other| other != path);
-        let dirty = self.0.entry(path.to_path_buf()).or_insert(untouched);
+        let dirty = self.files.entry(path.to_path_buf()).or_insert(untouched);
         dirty.first_page = dirty.first_page.min(first_page);
         dirty.last_page = dirty.last_page.max(last_page);
-        dirty.has_grown |= extent.is_last;
-        dirty.is_overwritten |= !extent.is_last;
+        dirty.has_grown |= extent.end > extent.earlier_length;
+        dirty.is_overwritten |= extent.start < extent.earlier_length;
+        let dirty = *dirty;
+
+        let others = || self.files.iter().filter(|(other, _)| *other != path);
+        let overtakes_overwrite =
+            dirty.is_overwritten && others().any(|(_, other)| other.is_overwritten);
+        let overtakes_by_append = dirty.has_grown
+            && self.ever_synced.contains(path)
+            && others().any(|(other, _)| self.ever_synced.contains(other));
         let mut outcomes = Vec::new();
-        if dirty.can_tear() {
+        if dirty.can_tear() || overtakes_overwrite || overtakes_by_append {
             outcomes.push(Keeps::Torn);
         }
-        if dirty.is_overwritten && (dirty.can_tear() || dirty.has_grown || are_others_dirty) {
+        if dirty.is_overwritten && (dirty.can_tear() || dirty.has_grown || others().count() > 0) {
             outcomes.push(Keeps::Pages);
         }
         outcomes
@@ -98,9 +114,15 @@ impl DirtyFiles {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use std::ops::Range;
 
-    fn write(files: &mut DirtyFiles, start: u64, end: u64, is_last: bool) -> Vec<Keeps> {
-        files.pass(FileChange::Write, Some(Path::new("log")), Some(Extent { start, end, is_last }))
+    fn write(files: &mut DirtyFiles, path: &str, bytes: Range<u64>, length: u64) -> Vec<Keeps> {
+        let extent = Extent { start: bytes.start, end: bytes.end, earlier_length: length };
+        files.pass(FileChange::Write, Some(Path::new(path)), Some(extent))
+    }
+
+    fn append(files: &mut DirtyFiles, path: &str, bytes: Range<u64>) -> Vec<Keeps> {
+        write(files, path, bytes.clone(), bytes.start)
     }
 
     fn change(files: &mut DirtyFiles, change: FileChange, path: &str) -> Vec<Keeps> {
@@ -112,7 +134,7 @@ mod tests {
         let files = &mut DirtyFiles::default();
         let mut torn = Vec::new();
         for record in 0..200 {
-            if write(files, 25 * record, 25 * record + 25, true) == [Keeps::Torn] {
+            if append(files, "log", 25 * record..25 * record + 25) == [Keeps::Torn] {
                 torn.push(record);
             }
             change(files, FileChange::Sync, "log");
@@ -123,17 +145,35 @@ mod tests {
     #[test]
     fn a_header_can_survive_without_the_record_that_it_counts() {
         let files = &mut DirtyFiles::default();
-        assert_eq!(write(files, 9_000, 9_100, true), []);
-        assert_eq!(write(files, 0, 8, false), [Keeps::Torn, Keeps::Pages]);
+        assert_eq!(append(files, "log", 9_000..9_100), []);
+        assert_eq!(write(files, "log", 0..8, 9_100), [Keeps::Torn, Keeps::Pages]);
+    }
+
+    #[test]
+    fn a_small_file_that_is_overwritten_whole_can_survive_without_another_one() {
+        let files = &mut DirtyFiles::default();
+        assert_eq!(write(files, "log", 0..8, 4_096), []);
+        assert_eq!(write(files, "count", 0..8, 8), [Keeps::Torn, Keeps::Pages]);
+    }
+
+    #[test]
+    fn an_append_can_overtake_only_a_file_that_the_node_cares_to_sync() {
+        let files = &mut DirtyFiles::default();
+        change(files, FileChange::Sync, "log");
+        change(files, FileChange::Sync, "index");
+        append(files, "messages", 0..10);
+        assert_eq!(append(files, "log", 0..10), []);
+        assert_eq!(append(files, "index", 0..10), [Keeps::Torn]);
+        assert_eq!(append(files, "messages", 10..20), []);
     }
 
     #[test]
     fn a_name_can_survive_without_its_data_unless_that_is_synced() {
         let files = &mut DirtyFiles::default();
-        write(files, 0, 10, true);
+        append(files, "log", 0..10);
         assert_eq!(change(files, FileChange::Remove, "older"), [Keeps::Names]);
         assert_eq!(change(files, FileChange::Rename, "log"), [Keeps::Names]);
-        write(files, 0, 10, true);
+        append(files, "log", 0..10);
         change(files, FileChange::Sync, "log");
         assert_eq!(change(files, FileChange::Rename, "log"), []);
     }
