@@ -48,6 +48,8 @@ pub struct Points {
     /// By the index of a point, the outcomes with which a power loss there would probably leave
     /// neither what was synced nor what was written.
     pub partial_outcomes: BTreeMap<usize, Vec<Keeps>>,
+    /// The appends at which `torn` would keep the append, and lose an earlier write to another file.
+    pub overtaking_appends: BTreeSet<usize>,
     /// Whether the load had more points than a run keeps.
     pub is_cut: bool,
     /// The first point of each step that a node made only after the load.

@@ -99,8 +99,14 @@ impl Durable {
         fs::write(self.store.join(LAST_WRITE), Id::of(&fs::metadata(file)?)?.to_string())
     }
 
-    pub(super) fn was_written_last(&self, file: Id) -> bool {
-        fs::read_to_string(self.store.join(LAST_WRITE)).is_ok_and(|id| id == file.to_string())
+    /// Takes that back, because the server has gone on.
+    pub fn forget_last_write(&self) {
+        let _ = fs::remove_file(self.store.join(LAST_WRITE));
+    }
+
+    /// Whether this is that file; `None` if the server was not stopped at a write.
+    pub(super) fn was_written_last(&self, file: Id) -> Option<bool> {
+        Some(fs::read_to_string(self.store.join(LAST_WRITE)).ok()? == file.to_string())
     }
 
     /// Lets a loss of power keep all writes to a file, because its synchronous ones cannot be seen.

@@ -213,7 +213,8 @@ impl Rebuild<'_> {
     ) -> io::Result<()> {
         let synced = durable.metadata()?.len();
         let newest = file.metadata()?.len();
-        let length = self.surviving_length(id, synced, newest, data);
+        let is_last_written = self.disk.was_written_last(id);
+        let length = self.surviving_length(synced, newest, data, is_last_written == Some(true));
         let unit = if self.model == Model::Harsh { SECTOR } else { PAGE };
         // On ext4, a file grows only over data that has been written.
         let is_appended =
@@ -233,7 +234,7 @@ impl Rebuild<'_> {
         })?;
         let tear = match data {
             Survival::Part(_) if self.remains.must_tear => {
-                Some(self.tears.next(&overwritten, self.remains))
+                Some(self.tears.next(&overwritten, self.remains, is_last_written))
             }
             _ => None,
         };
@@ -273,7 +274,13 @@ impl Rebuild<'_> {
     }
 
     /// The length that survives of a file which has grown from `synced` to `newest` bytes.
-    fn surviving_length(&mut self, id: Id, synced: u64, newest: u64, data: Survival) -> u64 {
+    fn surviving_length(
+        &mut self,
+        synced: u64,
+        newest: u64,
+        data: Survival,
+        is_last_written: bool,
+    ) -> u64 {
         let cut_off_at = |unit: u64, draw: &mut Draw| {
             ((synced + draw.below(newest - synced)) / unit * unit).max(synced)
         };
@@ -286,7 +293,7 @@ impl Rebuild<'_> {
             (Survival::Part(_), Model::Ext4) if self.remains.must_tear => {
                 // An append within one page cannot be cut. The last one survives, and so overtakes
                 // the earlier writes to other files.
-                let whole_or_nothing = if self.disk.was_written_last(id) { newest } else { synced };
+                let whole_or_nothing = if is_last_written { newest } else { synced };
                 page_boundary_between(synced, newest, self.draw).unwrap_or(whole_or_nothing)
             }
             (Survival::Part(_), Model::Ext4) => cut_off_at(PAGE, self.draw),

@@ -6,8 +6,10 @@
 //! | overwritten pages of a file | `torn` | `pages` |
 //! |---|---|---|
 //! | several | keeps the first, and loses the last | loses the first, and keeps the last |
-//! | one, in the first such file | loses it | keeps it |
-//! | one, in the second such file | keeps it | loses it |
+//! | one, and the power fails at a write to this file | keeps it | keeps it |
+//! | one, and the power fails at a write to another file | loses it | loses it |
+//! | one, at any other time, in the first such file | loses it | keeps it |
+//! | one, at any other time, in the second such file | keeps it | loses it |
 //!
 //! The seed chooses for all other pages.
 
@@ -29,12 +31,22 @@ pub struct Tears {
 }
 
 impl Tears {
-    /// The tear of the next file, given the offsets of its overwritten pages.
-    pub fn next(&mut self, overwritten: &[u64], remains: Remains) -> Tear {
+    /// The tear of the next file, given the offsets of its overwritten pages. If the power fails at
+    /// a write, `is_last_written` says whether that went to this file.
+    pub fn next(
+        &mut self,
+        overwritten: &[u64],
+        remains: Remains,
+        is_last_written: Option<bool>,
+    ) -> Tear {
         let is_torn = remains.names == Survival::All;
         match *overwritten {
             [] => Tear::default(),
-            [only] => self.of_single_page(only, is_torn),
+            [only] => match is_last_written {
+                Some(true) => Tear { kept: vec![only], lost: None },
+                Some(false) => Tear { kept: Vec::new(), lost: Some(only) },
+                None => self.of_single_page(only, is_torn),
+            },
             [first, .., middle, last] if remains.leaves_hole => {
                 Tear { kept: vec![first, last], lost: Some(middle) }
             }

@@ -251,8 +251,14 @@ impl<'a> Survey<'a> {
                 by_outcome.entry(*keeps).or_default().push(*index);
             }
         }
+        let mut groups = Vec::from_iter(by_outcome);
+        let mut overtaking = candidates.to_vec();
+        overtaking.retain(|index| self.observed.points.overtaking_appends.contains(index));
+        if !overtaking.is_empty() {
+            groups.push((Keeps::Torn, overtaking));
+        }
         let mut trials = Vec::new();
-        for (keeps, indices) in by_outcome {
+        for (keeps, indices) in groups {
             let middle = (indices.len() - 1) / 2;
             for index in if at_all { &indices[..] } else { &indices[middle..=middle] } {
                 let form = Form::Keeping(keeps);

@@ -121,6 +121,8 @@ struct Disk {
     syncs: Option<Syncs>,
     /// Whether its files are copied. Copying starts with the first flush.
     has_copies: bool,
+    /// Whether its store names the write at which a fault has halted the host.
+    has_last_write: bool,
     delayed: u64,
     failed: u64,
 }
@@ -248,6 +250,12 @@ impl Supervisor for Faults {
     }
 
     fn pass_point(&mut self, host: usize, now_ns: i64, event: Event) -> Reaction {
+        let disk = &mut self.disks[host];
+        if let Some(syncs) = &disk.syncs
+            && std::mem::take(&mut disk.has_last_write)
+        {
+            syncs.disk.durable.forget_last_write();
+        }
         let mut watch = self.watch.borrow_mut();
         let sent = self.delays.message_of(host, &event);
         let reaction = watch.pass(host, now_ns, event);
@@ -303,9 +311,10 @@ impl Supervisor for Faults {
     }
 
     fn note_last_write(&mut self, host: usize, file: &Path) {
-        if let Some(syncs) = &self.disks[host].syncs {
+        let disk = &mut self.disks[host];
+        if let Some(syncs) = &disk.syncs {
             // A file that has no identity is on no disk of a node.
-            _ = syncs.disk.durable.note_last_write(file);
+            disk.has_last_write = syncs.disk.durable.note_last_write(file).is_ok();
         }
     }
 }

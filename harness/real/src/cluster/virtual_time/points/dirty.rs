@@ -8,11 +8,10 @@
 //! |---|---|---|
 //! | a write, or a rename | the file has several unsynced pages | `torn` |
 //! | a write | the file was overwritten, and anything else is unsynced too | `pages` |
-//! | a write | the file and another one were overwritten | `torn` |
-//! | an append | another file has unsynced data, and the node has synced both before | `torn` |
 //! | a change of a name or a length | some file has unsynced data | `names` |
 //!
-//! The earlier syncs leave out a server's own log, which always has unsynced data.
+//! `torn` also lets a short append overtake the earlier writes to other files. Those points are told
+//! apart, so that they do not take the place of the few at which a write can tear.
 //!
 //! This is an estimate: it sees no store into a mapped file, and does not know of `O_SYNC`.
 
@@ -83,6 +82,14 @@ impl DirtyFiles {
         }
     }
 
+    /// Whether the append that was just made to a file could survive without an earlier write to
+    /// another one. Only files that the node has ever synced count, which leaves out its own log.
+    pub fn can_append_overtake(&self, path: &Path) -> bool {
+        let is_short_append = |dirty: &Dirty| dirty.has_grown && !dirty.can_tear();
+        self.files.get(path).is_some_and(is_short_append)
+            && self.files.keys().any(|other| other != path && self.ever_synced.contains(other))
+    }
+
     fn write(&mut self, path: &Path, extent: Extent) -> Vec<Keeps> {
         let first_page = extent.start / PAGE;
         let last_page = (extent.end - 1) / PAGE;
@@ -94,17 +101,12 @@ impl DirtyFiles {
         dirty.is_overwritten |= extent.start < extent.earlier_length;
         let dirty = *dirty;
 
-        let others = || self.files.iter().filter(|(other, _)| *other != path);
-        let overtakes_overwrite =
-            dirty.is_overwritten && others().any(|(_, other)| other.is_overwritten);
-        let overtakes_by_append = dirty.has_grown
-            && self.ever_synced.contains(path)
-            && others().any(|(other, _)| self.ever_synced.contains(other));
+        let are_others_dirty = self.files.keys().any(|other| other != path);
         let mut outcomes = Vec::new();
-        if dirty.can_tear() || overtakes_overwrite || overtakes_by_append {
+        if dirty.can_tear() {
             outcomes.push(Keeps::Torn);
         }
-        if dirty.is_overwritten && (dirty.can_tear() || dirty.has_grown || others().count() > 0) {
+        if dirty.is_overwritten && (dirty.can_tear() || dirty.has_grown || are_others_dirty) {
             outcomes.push(Keeps::Pages);
         }
         outcomes
@@ -153,18 +155,18 @@ mod tests {
     fn a_small_file_that_is_overwritten_whole_can_survive_without_another_one() {
         let files = &mut DirtyFiles::default();
         assert_eq!(write(files, "log", 0..8, 4_096), []);
-        assert_eq!(write(files, "count", 0..8, 8), [Keeps::Torn, Keeps::Pages]);
+        assert_eq!(write(files, "count", 0..8, 8), [Keeps::Pages]);
     }
 
     #[test]
     fn an_append_can_overtake_only_a_file_that_the_node_cares_to_sync() {
         let files = &mut DirtyFiles::default();
         change(files, FileChange::Sync, "log");
-        change(files, FileChange::Sync, "index");
         append(files, "messages", 0..10);
-        assert_eq!(append(files, "log", 0..10), []);
-        assert_eq!(append(files, "index", 0..10), [Keeps::Torn]);
-        assert_eq!(append(files, "messages", 10..20), []);
+        append(files, "log", 0..10);
+        assert!(!files.can_append_overtake(Path::new("log")));
+        assert_eq!(append(files, "index", 0..10), []);
+        assert!(files.can_append_overtake(Path::new("index")));
     }
 
     #[test]

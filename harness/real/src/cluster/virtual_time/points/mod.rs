@@ -203,8 +203,12 @@ impl Watch {
         };
         if is_at_risk && let Some(dirty) = self.dirty.get_mut(node) {
             let outcomes = dirty.pass(change, path, extent);
-            if !outcomes.is_empty() && index < self.points.list.len() {
+            let is_listed = index < self.points.list.len();
+            if is_listed && !outcomes.is_empty() {
                 self.points.partial_outcomes.insert(index, outcomes);
+            }
+            if is_listed && extent.and(path).is_some_and(|path| dirty.can_append_overtake(path)) {
+                self.points.overtaking_appends.insert(index);
             }
         }
         let alias = name.with_random_words.map(|name| Action::File(change, name).to_string());
