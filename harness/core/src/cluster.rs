@@ -6,6 +6,7 @@ use crate::capabilities::Capabilities;
 use crate::computing::Computing;
 use crate::faults::FaultSettings;
 use crate::finding::Archiving;
+use crate::image::{Image, Unpacked};
 use crate::servers::Server;
 use aftermath_units::{Nanos, SECOND};
 use schemars::JsonSchema;
@@ -141,7 +142,8 @@ pub struct Role {
     /// The nodes are called by this name and their number, counted from 1: `n1`, `worker2`.
     pub name: String,
     pub count: u32,
-    /// Runs the node in the foreground. The node is down when it exits.
+    /// Runs the node in the foreground. The node is down when it exits. If it is empty, the role's
+    /// image has the command.
     pub start: String,
     /// Succeeds when the node is ready.
     pub ready: Option<String>,
@@ -168,6 +170,19 @@ pub struct Role {
     pub data: Option<PreparedData>,
     /// Set if the role was made from a recipe of `[servers]`.
     pub server: Option<Server>,
+    /// Set if its nodes run from a container image.
+    pub image: Option<Image>,
+    /// Whether `start` is a task such as a migration. The node is ready when that has succeeded.
+    pub is_once: bool,
+    /// Further host names of its first node.
+    pub hosts: Vec<String>,
+}
+
+impl Role {
+    /// How it runs its image, once the backend has found that.
+    pub fn unpacked(&self) -> Option<&Unpacked> {
+        self.image.as_ref()?.unpacked.as_ref()
+    }
 }
 
 /// The files with which a server starts, such as those that `initdb` writes. They are made once, and

@@ -47,6 +47,17 @@ pub struct Origin {
     pub surroundings: Surroundings,
     /// What the programs find at some of the sender's paths. All other paths are this machine's.
     pub grafts: BTreeMap<PathBuf, Graft>,
+    /// By the name that the scenario gives to each image.
+    pub images: BTreeMap<String, ImageChoice>,
+}
+
+/// The image that stands for one of the sender.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub enum ImageChoice {
+    /// The same one, which has this digest.
+    Digest(String),
+    /// The one with this name or path, which the receiver has chosen.
+    Replaced(String),
 }
 
 /// What stands at a path of the sender.

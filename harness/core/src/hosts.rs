@@ -152,6 +152,11 @@ pub trait Hosts: Send + Sync {
         self.record(plan).map(Arc::new)
     }
 
+    /// The container images that its runs use; none if they cannot be found.
+    fn images(&self) -> Vec<crate::image::UsedImage> {
+        Vec::new()
+    }
+
     /// A warning about options that are valid, but probably not intended.
     fn warning(&self) -> Option<String> {
         None

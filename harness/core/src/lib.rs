@@ -5,6 +5,7 @@
 //! engines that scenarios can name. Nothing here reads scenarios or judges runs.
 
 pub mod application;
+pub mod cache;
 pub mod capabilities;
 pub mod claims;
 pub mod cluster;
@@ -14,6 +15,7 @@ pub mod final_phase;
 pub mod finding;
 pub mod hash;
 pub mod hosts;
+pub mod image;
 mod injection;
 pub mod log_lines;
 pub mod operator;

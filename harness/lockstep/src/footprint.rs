@@ -59,11 +59,11 @@ impl World {
             let index = usize::from(!is_by_name);
             let folder = if is_by_name { AT_FDCWD } else { call.int(0) };
             if let Some(path) = path_at(&call, folder, index) {
-                self.supervisor.use_file(path, access(&call));
+                self.supervisor.use_file(call.host, path, access(&call));
             }
             // The kernel loads the interpreter of a script without a call that names it.
             if let Ok(program) = std::fs::read_link(id.file("exe")) {
-                self.supervisor.use_file(program, Access::Read);
+                self.supervisor.use_file(call.host, program, Access::Read);
             }
         }
         usually_passes(&call)

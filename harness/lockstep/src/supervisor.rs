@@ -61,7 +61,7 @@ pub trait Supervisor {
     fn watches_files(&self) -> bool;
 
     /// Takes an absolute path that a program or a script has named, as its host sees it.
-    fn use_file(&mut self, path: PathBuf, access: Access);
+    fn use_file(&mut self, host: Option<usize>, path: PathBuf, access: Access);
 
     /// Learns that the socket with this number is gone.
     fn forget_socket(&mut self, socket: u64);

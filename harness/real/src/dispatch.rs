@@ -6,6 +6,7 @@ use crate::cluster::builtin::{client, server};
 use crate::cluster::controller::{self, fence};
 use crate::cluster::host::protocol;
 use crate::cluster::sandbox::{self, exchange};
+use crate::images::byte_code;
 use crate::os::{guard, process};
 use crate::queues::consumer;
 use crate::queues::engines::{consume_from, embedded};
@@ -22,6 +23,7 @@ pub fn run_part() {
         Some(embedded::PART) => embedded::main(arguments),
         Some(pair::PART) => pair::main(arguments),
         Some(tracer::PART) => tracer::main(arguments),
+        Some(byte_code::PART) => byte_code::main(arguments),
         Some(sandbox::PART) => sandbox::main(),
         Some(exchange::CONTROLLER) => controller::main(),
         Some(controller::SIMULATED) => controller::simulated(),

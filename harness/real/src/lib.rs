@@ -16,6 +16,7 @@
 //! | module | contents |
 //! |---|---|
 //! | `os/` | process supervision, and cleanup that touches only the run's own processes |
+//! | `images/` | finds container images, and unpacks them into the cache |
 //! | `disk/` | the durable copies of a server's files, and what a power loss leaves of them |
 //! | `tracer` | runs an engine under the tracer, and tries whether this machine allows tracing |
 //! | `error` | why a run could not be made: a failed set-up, or a failed harness |
@@ -30,6 +31,7 @@ mod dispatch;
 mod error;
 #[cfg(any(test, feature = "fuzz"))]
 pub mod fuzz;
+mod images;
 mod os;
 mod pair;
 mod queues;

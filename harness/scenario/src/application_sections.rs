@@ -1,6 +1,7 @@
 //! The tables `[servers]`, `[inputs]` and `[outputs]`. They work like those of [`super::sections`].
 
 use crate::values::{Positive, Span};
+use crate::workload_sections::Vars;
 use aftermath_core::application::{Compare, MESSAGES_MAX};
 use aftermath_core::claims::Claims;
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
@@ -33,6 +34,23 @@ pub struct ServerTable {
     #[serde(rename = "use")]
     #[schemars(required, example = &"postgres")]
     pub recipe: Option<String>,
+    /// The container image that runs instead of the machine's package. aftermath logs in with the
+    /// user and the password that its `vars` or its `start` give it.
+    #[schemars(example = &"postgres:16")]
+    pub image: Option<String>,
+    /// Replaces the command of the `image`.
+    pub start: Option<String>,
+    /// Replaces the entrypoint of the `image`, and with it the image's command.
+    pub entrypoint: Option<String>,
+    /// Replaces the working directory of the `image`.
+    pub workdir: Option<String>,
+    /// Further volumes of the `image`, as in `[[nodes]]`.
+    pub volumes: Vec<String>,
+    /// Environment variables for the `image`.
+    pub vars: Vars,
+    /// Replaces the user of the `image`.
+    #[schemars(range(min = 0, max = 65_534))]
+    pub uid: Option<u32>,
     /// SQL statements, or Redis commands with one on each line. They run before the application
     /// starts.
     pub schema: Option<String>,

@@ -42,7 +42,7 @@ pub fn write_archived(
         for_each_value(name, table, &mut |path, value| {
             let Value::String(text) = value else { return };
             strings.push((path.to_string(), text.clone()));
-            if name == "servers" {
+            if name == "servers" && !path.ends_with(".image") {
                 files.extend(config.cluster.as_ref().and_then(|spec| file_in(&spec.folder, text)));
             }
             let replaced = secrets.map(|secrets| secrets.replace_in_setting(path, text));

@@ -96,6 +96,11 @@ impl Recipe {
         }
     }
 
+    /// The same without its address, its variables and its needs.
+    pub(crate) fn without_package(self) -> Recipe {
+        Recipe { url: None, needs: BTreeMap::new(), variables: BTreeMap::new(), ..self }
+    }
+
     /// The default settings. The keys of nested tables are joined by dots.
     pub(crate) fn settings(&self) -> Vec<(String, String)> {
         self.settings.iter().flat_map(|(name, value)| flattened(name.get_ref(), value)).collect()

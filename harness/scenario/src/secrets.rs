@@ -160,6 +160,9 @@ impl Secrets {
                 let (name, value) = line.split_once('=').unwrap_or(("", line));
                 secrets.add_named(name, value);
             }
+            for (name, value) in &role.variables {
+                secrets.add_named(name, value);
+            }
             if let Some(server) = &role.server {
                 secrets.add(&server.password);
             }
@@ -199,6 +202,21 @@ impl Secrets {
             masked.replace_range(password, MASK);
         }
         masked
+    }
+
+    /// Whether the whole value of a variable with this name is a secret.
+    pub fn is_secret(name: &str, value: &str) -> bool {
+        is_secret(name, value)
+    }
+
+    /// The bytes of the password or the token in each URL of a text.
+    pub fn in_urls(text: &str) -> Vec<Range<usize>> {
+        url_passwords(text)
+    }
+
+    /// Whether a password is one of the defaults that everybody knows.
+    pub fn is_well_known(value: &str) -> bool {
+        COMMON_WORDS.contains(&value.to_lowercase().as_str())
     }
 
     /// Masks the value of a variable, a setting or a header.
@@ -282,6 +300,7 @@ fn name_in(path: &str) -> &str {
     let parts: Vec<&str> = path.splitn(4, '.').collect();
     match parts[..] {
         ["vars", name] | ["servers", _, "settings", name] | ["inputs", _, "headers", name] => name,
+        ["nodes" | "servers", _, "vars", name] => name,
         _ => "",
     }
 }
@@ -292,6 +311,7 @@ fn scripts(spec: &ClusterSpec) -> Vec<&String> {
     for role in &spec.roles {
         let optional = [&role.ready, &role.leads, &role.setup, &role.prepare];
         scripts.extend(optional.into_iter().flatten().chain([&role.start]));
+        scripts.extend(role.image.as_ref().and_then(|image| image.entrypoint.as_ref()));
         scripts.extend(role.data.as_ref().map(|data| &data.script));
     }
     scripts.extend(spec.actions.iter().flat_map(Action::scripts));

@@ -203,9 +203,32 @@ pub struct Nodes {
     #[default = 1]
     #[schemars(range(min = 1, max = HOSTS_MAX))]
     pub count: u32,
-    /// The script that runs a node in the foreground. The node is down when it exits.
-    #[schemars(required, example = &"redis-server --bind $IP")]
+    /// The script that runs a node in the foreground. The node is down when it exits. With an
+    /// `image`, it replaces the image's command, and is otherwise required.
+    #[schemars(example = &"redis-server --bind $IP")]
     pub start: Option<String>,
+    /// The container image in which all scripts run: a name, or the path of an archive or an OCI
+    /// folder.
+    #[schemars(example = &"shop:latest")]
+    pub image: Option<String>,
+    /// Replaces the entrypoint of the `image`, and with it the image's command.
+    pub entrypoint: Option<String>,
+    /// Replaces the working directory of the `image`.
+    pub workdir: Option<String>,
+    /// Further volumes of the `image`: "/data" lies on the node's disk, roles share "media:/media",
+    /// and "./conf:/etc/app" is a copy of your files.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub volumes: Vec<String>,
+    /// Environment variables for this role only. They replace those of `[vars]`.
+    #[serde(skip_serializing_if = "Vars::is_empty")]
+    pub vars: Vars,
+    /// Further host names of the role's first node.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub hosts: Vec<String>,
+    /// Whether `start` is a task that ends, such as a migration. The node is ready when it has
+    /// succeeded.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub once: bool,
     /// The readiness probe: a script that succeeds when the node is ready.
     pub ready: Option<String>,
     /// The leader probe: a script that succeeds while the node leads or holds the shared address.
@@ -215,7 +238,7 @@ pub struct Nodes {
     /// A script that runs before each start, as root of the node's namespaces.
     pub prepare: Option<String>,
     /// The user id of the other scripts, for servers that reject root. Default: root of the node's
-    /// namespaces.
+    /// namespaces, or the user of the `image`.
     #[schemars(range(min = 0, max = 65_534))]
     pub uid: Option<u32>,
     /// Absolute paths of folders that are private to each node. Each node sees its own empty folder
@@ -238,11 +261,19 @@ pub struct Nodes {
 impl Nodes {
     /// The table that describes a role.
     pub fn of(role: &Role) -> Nodes {
+        let image = role.image.as_ref();
         let role = role.clone();
         Nodes {
             role: role.name,
             count: role.count,
-            start: Some(role.start),
+            start: Some(role.start).filter(|start| !start.is_empty()),
+            image: image.map(|image| image.reference.clone()),
+            entrypoint: image.and_then(|image| image.entrypoint.clone()),
+            workdir: image.and_then(|image| image.workdir.clone()),
+            volumes: image.iter().flat_map(|it| &it.volumes).map(ToString::to_string).collect(),
+            vars: Vars(role.variables.into_iter().map(|(name, it)| (name, it.into())).collect()),
+            hosts: role.hosts,
+            once: role.is_once,
             ready: role.ready,
             leads: role.leads,
             setup: role.setup,
@@ -345,6 +376,12 @@ impl ActionTable {
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct Vars(pub Map<String, Value>);
+
+impl Vars {
+    fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+}
 
 impl JsonSchema for Vars {
     fn schema_name() -> Cow<'static, str> {

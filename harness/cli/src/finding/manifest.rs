@@ -3,6 +3,7 @@
 
 use super::machine::Machine;
 use aftermath_core::finding::Surroundings;
+use aftermath_core::image::UsedImage;
 use aftermath_record::record::Record;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
@@ -33,6 +34,9 @@ pub struct Manifest {
     pub programs: Vec<UsedFile>,
     /// The other files that it has read, and that are neither in the archive nor the system's.
     pub other_files: Vec<PathBuf>,
+    /// The container images that the run has used. They are not in the archive.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub images: Vec<UsedImage>,
     /// The variables, settings and files in which secrets were replaced.
     pub masked: Vec<String>,
     /// Whether the seed has chosen the outcome of a power loss at a step. Earlier releases lack this.

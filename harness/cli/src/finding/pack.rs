@@ -131,6 +131,7 @@ pub fn pack(packing: &Packing) -> Result<Packed, PackError> {
         tools: inventory.tools()?,
         programs: inventory.programs(&top.join(FILES_FOLDER))?,
         other_files: inventory.other_files.iter().cloned().collect(),
+        images: packing.case.config.service.hosts.images(),
         masked,
         outcomes_in_turn: true,
     };

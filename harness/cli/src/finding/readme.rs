@@ -28,6 +28,11 @@ pub fn readme(name: &str, manifest: &Manifest, record: &Record) -> String {
         let path = manifest.shown(&program.path);
         format!("{}  {path}{}", program.sha256, package.unwrap_or_default())
     }));
+    let mut images =
+        indented(manifest.images.iter().map(|it| format!("{}  {}", it.digest, it.name)));
+    if !images.is_empty() {
+        images = format!("It needs these images, which `--use` can replace too:\n\n{images}\n");
+    }
     let facts = manifest.machine.facts();
     let machine = indented(facts.iter().map(|(fact, value)| format!("{fact:13} {value}")));
     format!(
@@ -65,7 +70,7 @@ This runs the scripts of `scenario.toml` and `files/` as you, so read them first
 Add `--use NAME=PATH` to run your own build of a program. The run had these:
 
 {programs}
-The same schedule is likely only on a similar machine:
+{images}The same schedule is likely only on a similar machine:
 
 {machine}"
     )

@@ -4,7 +4,7 @@
 use super::machine::{abbreviated, sha256};
 use super::manifest::{FILES_FOLDER, Manifest, UsedFile};
 use aftermath_core::Registry;
-use aftermath_core::finding::{Archiving, Graft, Origin};
+use aftermath_core::finding::{Archiving, Graft, ImageChoice, Origin};
 use aftermath_scenario::config::ServiceCase;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -35,6 +35,7 @@ pub struct Setup<'a> {
     grafts: BTreeMap<PathBuf, Graft>,
     /// The sender's paths that `--use` has named.
     chosen: BTreeSet<PathBuf>,
+    images: BTreeMap<String, ImageChoice>,
 }
 
 /// How the programs and files of this machine differ from the sender's, as one line each.
@@ -54,7 +55,14 @@ impl<'a> Setup<'a> {
         folder: &Path,
         replacements: &[Replacement],
     ) -> Result<Setup<'a>, String> {
-        let mut setup = Setup { manifest, grafts: BTreeMap::new(), chosen: BTreeSet::new() };
+        let digests = manifest.images.iter();
+        let images = digests.map(|it| (it.name.clone(), ImageChoice::Digest(it.digest.clone())));
+        let mut setup = Setup {
+            manifest,
+            grafts: BTreeMap::new(),
+            chosen: BTreeSet::new(),
+            images: images.collect(),
+        };
         let files = real_path(&folder.join(FILES_FOLDER))?;
         setup.grafts.insert(manifest.surroundings.here.clone(), Graft::Local(files));
         for tools in &manifest.tools {
@@ -79,10 +87,19 @@ impl<'a> Setup<'a> {
     }
 
     pub fn origin(&self) -> Origin {
-        Origin { surroundings: self.manifest.surroundings.clone(), grafts: self.grafts.clone() }
+        Origin {
+            surroundings: self.manifest.surroundings.clone(),
+            grafts: self.grafts.clone(),
+            images: self.images.clone(),
+        }
     }
 
     fn choose(&mut self, replacement: &Replacement) -> Result<(), String> {
+        if let Some(image) = self.images.get_mut(&*replacement.name.to_string_lossy()) {
+            let local = real_path(&replacement.local).unwrap_or_else(|_| replacement.local.clone());
+            *image = ImageChoice::Replaced(local.to_string_lossy().into());
+            return Ok(());
+        }
         let local = real_path(&replacement.local)?;
         for path in self.named(&replacement.name)? {
             self.replace(&path, &local);
@@ -156,6 +173,12 @@ impl<'a> Setup<'a> {
                     ));
                 }
                 None => differences.missing.push(format!("{shown}: {}", describe(program))),
+            }
+        }
+        for (name, image) in &self.images {
+            if let ImageChoice::Replaced(local) = image {
+                differences.has_chosen_build = true;
+                differences.changed.push(format!("the image {name} there, and {local} here"));
             }
         }
         for file in self.manifest.other_files.iter().filter(|file| !self.local(file).exists()) {
@@ -232,8 +255,12 @@ mod tests {
             "tools": [], "other_files": [], "masked": [],
         });
         let manifest: Manifest = serde_json::from_value(manifest).unwrap();
-        let mut setup =
-            Setup { manifest: &manifest, grafts: BTreeMap::new(), chosen: BTreeSet::new() };
+        let mut setup = Setup {
+            manifest: &manifest,
+            grafts: BTreeMap::new(),
+            chosen: BTreeSet::new(),
+            images: BTreeMap::new(),
+        };
         for text in uses {
             let Replacement { name, local } = Replacement::parse(text).unwrap();
             setup.choose(&Replacement { name, local: here.join(local) }).unwrap();

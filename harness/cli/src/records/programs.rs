@@ -15,9 +15,11 @@ const BLOCK_BYTES: u64 = 64 << 10;
 /// A hash of each file that a command names, by its path.
 pub type Programs = BTreeMap<String, String>;
 
-/// The files that the scripts and variables of clusters name, and the commands of consumers.
+/// The images of clusters, the files that their scripts and variables name, and the commands of
+/// consumers.
 pub fn named_programs(scenarios: &[Scenario]) -> Programs {
     let mut files = BTreeSet::new();
+    let mut programs = Programs::new();
     for scenario in scenarios {
         let own = Path::new(&scenario.path).parent().unwrap_or(Path::new(""));
         for config in scenario.services.iter().map(|case| &case.config) {
@@ -25,9 +27,13 @@ pub fn named_programs(scenarios: &[Scenario]) -> Programs {
             let folder = config.cluster.as_ref().map_or(own, |cluster| &cluster.folder);
             let words = commands(config).into_iter().flat_map(|command| words(command));
             files.extend(words.map(|word| folder.join(word)));
+            programs
+                .extend(config.service.hosts.images().into_iter().map(|it| (it.name, it.digest)));
         }
     }
-    files.iter().filter_map(|file| Some((file.display().to_string(), hash_of(file)?))).collect()
+    programs
+        .extend(files.iter().filter_map(|file| Some((file.display().to_string(), hash_of(file)?))));
+    programs
 }
 
 /// A hash of the content of a regular file.

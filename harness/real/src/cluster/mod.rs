@@ -51,8 +51,10 @@ mod validity;
 mod virtual_time;
 
 use crate::error::Result;
+use crate::images;
 use aftermath_core::cluster::{ClusterSpec, Control};
 use aftermath_core::hosts::{Capabilities, Hosts, Request, Response, RunError};
+use aftermath_core::image::UsedImage;
 use aftermath_core::stopped::StopOutcome;
 use aftermath_core::workload::{Recorded, WorkloadPlan};
 use reference_cache::ReferenceCache;
@@ -70,14 +72,26 @@ pub fn backend(mut spec: ClusterSpec) -> Arc<dyn Hosts> {
     if let Some(same) = in_use.iter().filter_map(Weak::upgrade).find(|other| other.spec == spec) {
         return same;
     }
-    let cluster = Arc::new(Cluster { spec, references: ReferenceCache::default() });
+    let cluster = Arc::new(Cluster {
+        spec,
+        unpacked: OnceLock::new(),
+        references: ReferenceCache::default(),
+    });
     in_use.push(Arc::downgrade(&cluster));
     cluster
 }
 
 struct Cluster {
     spec: ClusterSpec,
+    /// The same with its images, which are looked for once, so that all runs have the same.
+    unpacked: OnceLock<Result<ClusterSpec>>,
     references: ReferenceCache,
+}
+
+impl Cluster {
+    fn unpacked(&self) -> Result<&ClusterSpec> {
+        self.unpacked.get_or_init(|| images::unpack_all(&self.spec)).as_ref().map_err(Clone::clone)
+    }
 }
 
 fn workload(request: &Request) -> Result<&WorkloadPlan, RunError> {
@@ -93,8 +107,9 @@ impl Hosts for Cluster {
     fn execute(&self, request: &Request) -> Result<Response, RunError> {
         self.check(request)?;
         let plan = workload(request)?;
-        let mut recorded = sandbox::run(&self.spec.for_plan(plan.application.as_ref()), plan)?;
-        reference::check_blame(&self.spec, plan, &mut recorded);
+        let spec = self.unpacked()?;
+        let mut recorded = sandbox::run(&spec.for_plan(plan.application.as_ref()), plan)?;
+        reference::check_blame(spec, plan, &mut recorded);
         Ok(Response::Workload(recorded))
     }
 
@@ -109,6 +124,7 @@ impl Hosts for Cluster {
             simulator::check()?;
         }
         PROBE.get_or_init(sandbox::probe).clone()?;
+        self.unpacked()?;
         Ok(preflight::check_machine(workload(request)?)?)
     }
 
@@ -120,7 +136,7 @@ impl Hosts for Cluster {
         }
         let plan = WorkloadPlan { faults: Vec::new(), follows_steps: false, ..plan.clone() };
         self.check(&Request::Workload(plan.clone()))?;
-        sandbox::self_test(&self.spec, &preflight::ready_for_power_loss(&self.spec, plan))
+        sandbox::self_test(self.unpacked()?, &preflight::ready_for_power_loss(&self.spec, plan))
     }
 
     fn stop_at(&self, plan: &WorkloadPlan, at_ns: u64) -> Result<StopOutcome, RunError> {
@@ -128,7 +144,20 @@ impl Hosts for Cluster {
             return Err(RunError::unsupported("a cluster in real time cannot be stopped"));
         }
         self.check(&Request::Workload(plan.clone()))?;
-        Ok(sandbox::stop::run_until(&self.spec.for_plan(plan.application.as_ref()), plan, at_ns)?)
+        Ok(sandbox::stop::run_until(
+            &self.unpacked()?.for_plan(plan.application.as_ref()),
+            plan,
+            at_ns,
+        )?)
+    }
+
+    fn images(&self) -> Vec<UsedImage> {
+        let roles = self.unpacked().into_iter().flat_map(|spec| &spec.roles);
+        let used = roles.filter_map(|role| {
+            let digest = format!("sha256:{}", role.unpacked()?.digest);
+            Some(UsedImage { name: role.image.as_ref()?.reference.clone(), digest })
+        });
+        std::collections::BTreeSet::from_iter(used).into_iter().collect()
     }
 
     fn capabilities(&self) -> Capabilities {

@@ -11,6 +11,7 @@ use aftermath_core::cluster::{
 };
 use aftermath_core::faults::FaultSettings;
 use aftermath_core::hosts::{Feature, HostAt, HostFault, HostPlace};
+use aftermath_core::image::VolumeSource;
 use aftermath_core::workload::WorkloadPlan;
 use aftermath_interpose::trace::REWRITES;
 use std::collections::BTreeSet;
@@ -23,6 +24,7 @@ pub fn check_scenario(spec: &ClusterSpec, plan: &WorkloadPlan) -> Result<()> {
     }
     plan.faults.iter().try_for_each(|fault| check_fault(spec, fault))?;
     check_needs(spec)?;
+    check_bind_mounts(spec)?;
     check_private(spec)
 }
 
@@ -138,6 +140,23 @@ fn check_needs(spec: &ClusterSpec) -> Result<()> {
         .map(|(name, remedy)| format!("`{name}` is not installed: {remedy}"))
         .collect();
     if missing.is_empty() { Ok(()) } else { Err(Error::Setup(missing.join("\n"))) }
+}
+
+fn check_bind_mounts(spec: &ClusterSpec) -> Result<()> {
+    for role in &spec.roles {
+        for volume in role.image.iter().flat_map(|image| &image.volumes) {
+            let VolumeSource::Bind(source) = &volume.source else { continue };
+            let path = spec.folder.join(source);
+            if !path.is_file() && !path.is_dir() && spec.archiving.origin.is_none() {
+                return Err(Error::Setup(format!(
+                    "`{}` mounts {source}, which is no file or folder; correct that path, or write \
+                     only \"{}\" in `volumes` for an empty folder",
+                    role.name, volume.target
+                )));
+            }
+        }
+    }
+    Ok(())
 }
 
 fn check_private(spec: &ClusterSpec) -> Result<()> {

@@ -10,6 +10,7 @@
 
 use super::node::Node;
 use super::node::instance::Life;
+use super::node::layer::Written;
 use super::run::Run;
 use super::sandbox::layout;
 use crate::error::{Error, Result};
@@ -17,6 +18,7 @@ use crate::os::identity::Identity;
 use crate::os::text::printable;
 use aftermath_core::check::Operation;
 use aftermath_core::faults::Effect;
+use aftermath_core::image::{Unpacked, VolumeSource};
 use std::collections::BTreeSet;
 use std::fs;
 use std::os::unix::fs::{MetadataExt, PermissionsExt};
@@ -45,6 +47,9 @@ fn written_files(process: Identity) -> Vec<PathBuf> {
 
 /// A file of the machine that a node is writing, as a scenario would name it.
 pub fn file_outside(run: &Run, node: &Node) -> Option<String> {
+    if let Some(image) = node.role.unpacked() {
+        return file_outside_volumes(node, image);
+    }
     let mounts = &node.host.config.mounts;
     let here = PathBuf::from(layout::inside(layout::HERE));
     let private: Vec<PathBuf> = (mounts.private.iter())
@@ -65,10 +70,29 @@ pub fn file_outside(run: &Run, node: &Node) -> Option<String> {
     Some(printable(&named.display().to_string()))
 }
 
-/// Notes the files outside their disks that nodes are writing.
+/// A file that a node from an image has written during the load, and that is in none of its volumes.
+fn file_outside_volumes(node: &Node, image: &Unpacked) -> Option<String> {
+    let is_in_bind_mount = |file: &PathBuf| {
+        let volume = image.volumes.iter().rfind(|volume| file.starts_with(&volume.target));
+        volume.is_some_and(|volume| matches!(volume.source, VolumeSource::Bind(_)))
+    };
+    let file =
+        Written::by(node.name()).since(&node.disk.lock().layer_before_load).or_else(|| {
+            let processes = node.running()?.processes().into_iter().skip(1);
+            processes.flat_map(written_files).filter(is_in_bind_mount).min()
+        })?;
+    Some(printable(&file.display().to_string()))
+}
+
+/// Notes the files outside their disks that nodes are writing. The load begins now.
 pub fn note_files_outside(run: &Run) {
+    let (from_images, others): (Vec<&Node>, Vec<&Node>) =
+        run.nodes.iter().partition(|node| node.role.image.is_some());
+    for node in from_images {
+        node.disk.lock().layer_before_load = Written::by(node.name());
+    }
     if let Some((node, file)) =
-        run.nodes.iter().find_map(|node| Some((node, file_outside(run, node)?)))
+        others.into_iter().find_map(|node| Some((node, file_outside(run, node)?)))
     {
         let name = node.name();
         run.note(format!("{name} writes to {file}, which all nodes and runs share"));
@@ -78,11 +102,12 @@ pub fn note_files_outside(run: &Run) {
 /// Casts doubt on the run if this node, whose disk a fault is about to hit, keeps data elsewhere.
 pub fn rely_on_disk(run: &Run, node: &Node) {
     if let Some(file) = file_outside(run, node) {
-        run.doubt(format!(
-            "{} writes to {file}, which no fault of its disk reaches; point the server at $DIR, or \
-             list that folder in `private`",
-            node.name()
-        ));
+        let remedy = match node.role.image {
+            Some(_) => "list its folder in `volumes`",
+            None => "point the server at $DIR, or list that folder in `private`",
+        };
+        let name = node.name();
+        run.doubt(format!("{name} writes to {file}, which no fault of its disk reaches; {remedy}"));
     }
 }
 
@@ -117,7 +142,10 @@ pub fn check_isolated_targets(run: &Run) {
     let has_led = |node: &Node| terms.iter().any(|term| term.node == node.host.number);
     let unused = run.nodes.iter().filter(|node| !has_talked(node) && !has_led(node));
     for node in unused.filter(|_| run.nodes.iter().any(has_talked)) {
-        run.note(format!("{} never exchanged a packet with another node or a client", node.name()));
+        if !node.role.is_once {
+            let name = node.name();
+            run.note(format!("{name} never exchanged a packet with another node or a client"));
+        }
         let mut recorded = run.recorded.lock();
         for (planned, injected) in run.plan.faults.iter().zip(&mut recorded.faults) {
             if injected.place == node.name() && planned.settings.effect() != Effect::Command {

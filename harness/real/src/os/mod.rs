@@ -6,8 +6,11 @@
 //! | `process.rs`, `identity.rs`, `orphans.rs`, `guard.rs` | cleanup of the run's own processes |
 //! | `text.rs` | splits the output of other programs into lines, and quotes it |
 //! | `installed.rs` | finds installed programs |
+//! | `user.rs` | enters a user namespace |
+//! | `cache.rs` | adds entries to the cache |
 //! | `delays.rs` | measures how busy the machine is |
 
+pub mod cache;
 pub mod delays;
 pub mod guard;
 pub mod identity;
@@ -16,3 +19,4 @@ mod orphans;
 pub mod process;
 pub mod spawn;
 pub mod text;
+pub mod user;

@@ -1,5 +1,7 @@
 //! `[[nodes]]`, `[client]`, `[vars]` and `[needs]`: a cluster of real processes.
 
+use super::images;
+use super::plain_values::{is_plain_absolute, var_text};
 use crate::recipes::invalid_variable;
 use crate::run::Reader;
 use crate::settings::Settings;
@@ -12,7 +14,7 @@ use aftermath_core::workload::Workload;
 use aftermath_tables::diagnostic::{Problem, suggest};
 use serde_json::Value;
 use std::collections::BTreeMap;
-use std::path::{Component, Path, PathBuf};
+use std::path::PathBuf;
 
 /// The keys of a run that clusters have.
 pub const KEYS: &[&str] = &[
@@ -139,6 +141,10 @@ fn role(settings: &Settings, number: usize) -> Option<Role> {
             settings.error(&format!("{path}.private.{nth}"), error.help(help));
         }
     }
+    let image = images::read(settings, &path);
+    check_combinations(settings, &path);
+    let variables = images::vars(settings, &path, image.is_some());
+    let hosts = images::hosts(settings, &path);
     if let Some(error) = invalid_role(&parsed.role, "role") {
         settings.error(&format!("{path}.role"), error);
         return None;
@@ -160,16 +166,35 @@ fn role(settings: &Settings, number: usize) -> Option<Role> {
         restart_ns: parsed.restart.map(Span::ns),
         ready_within_ns: parsed.ready_within.ns(),
         after: parsed.after,
+        variables,
+        image,
+        is_once: parsed.once,
+        hosts,
         ..Role::default()
     })
 }
 
-fn is_plain_absolute(folder: &str) -> bool {
-    let path = Path::new(folder);
-    folder.starts_with('/')
-        && !folder.contains('\0')
-        && path.file_name().is_some()
-        && path.components().all(|part| part != Component::ParentDir)
+/// Reports the keys of a role that need or exclude another one.
+fn check_combinations(settings: &Settings, path: &str) {
+    let has = |key: &str| settings.get(&format!("{path}.{key}")).is_some_and(|it| *it != false);
+    if !has("start") && !has("image") {
+        let help = "add the script that runs the node, such as start = \"redis-server --bind $IP\", \
+                    or an `image`";
+        settings.key_error(path, Problem::new("[[nodes]] needs `start`").help(help));
+    }
+    let exclusions = [
+        ("image", "private", "list the folder in `volumes`"),
+        ("image", "prepare", "put its commands into `start`"),
+        ("once", "ready", "remove it: the node is ready when `start` has succeeded"),
+        ("once", "leads", "remove it: the node runs no program that could lead"),
+        ("once", "setup", "put its commands into `start`"),
+    ];
+    for (first, second, help) in exclusions {
+        if has(first) && has(second) {
+            let problem = Problem::new(format!("`{first}` and `{second}` are mutually exclusive"));
+            settings.key_error(&format!("{path}.{second}"), problem.help(help));
+        }
+    }
 }
 
 /// The problem of a name that cannot be that of a role. `noun` is "role" or "server".
@@ -248,10 +273,6 @@ fn vars(settings: &Settings) -> BTreeMap<String, String> {
             settings.key_error(&path, error);
         } else if let Some(text) = var_text(settings, &path, value) {
             vars.insert(name.clone(), text);
-        } else {
-            let message = format!("`{path}` must be a number, a boolean or a string without NUL");
-            let help = "write a list as one string: \"a b c\"";
-            settings.error(&path, Problem::new(message).help(help));
         }
     }
     vars
@@ -271,20 +292,6 @@ fn invalid_var(settings: &Settings, name: &str) -> Option<Problem> {
     let help = "a case can set only variables that have a default in [vars]";
     let help = known.map_or(help.to_string(), |known| format!("{help}; {known}"));
     Some(Problem::new(format!("[vars] has no variable `{name}`")).help(help))
-}
-
-fn var_text(settings: &Settings, path: &str, value: &Value) -> Option<String> {
-    match value {
-        Value::String(text) => (!text.contains('\0')).then(|| text.clone()),
-        Value::Bool(flag) => Some(flag.to_string()),
-        Value::Number(number) if number.is_i64() => Some(number.to_string()),
-        // The document keeps no value of a float or of an integer beyond 64 bits.
-        Value::Number(_) => {
-            let written = settings.document.source.text.get(settings.place(path).value)?;
-            Some(written.replace('_', ""))
-        }
-        _ => None,
-    }
 }
 
 fn needs(settings: &Settings) -> BTreeMap<String, String> {

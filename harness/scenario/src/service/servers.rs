@@ -1,7 +1,8 @@
 //! `[servers]`: each entry and its recipe become a role with one node.
 
 use super::entries::{Entry, is_header_name};
-use super::nodes::invalid_role;
+use super::nodes::{check_script, invalid_role};
+use super::{image_logins, images};
 use crate::application_sections::{Body, ServerTable};
 use crate::config::ClusterSource;
 use crate::document::plain;
@@ -80,6 +81,8 @@ pub fn add(servers: Vec<NamedServer>, spec: &mut ClusterSpec, source: &mut Clust
     let mut variables = BTreeMap::new();
     let mut urls = BTreeMap::new();
     for NamedServer { role, recipe, keys } in servers {
+        // As in Compose, a server from an image sets no variables of others, and needs no package.
+        let recipe = if role.image.is_some() { recipe.without_package() } else { recipe };
         let host = format!("{}1", role.name);
         for (name, text) in recipe.variables() {
             variables.entry(name).or_insert_with(|| text.replace("{host}", &host));
@@ -154,7 +157,54 @@ fn server(entry: &Entry, reader: &Reader, folder: &Path) -> Option<NamedServer> 
         server: Some(server),
         ..Role::default()
     };
-    entry.finish(NamedServer { role, recipe, keys: entry.keys.clone() })
+    let role = with_image(role, entry, &table, reader, folder);
+    let mut keys = entry.keys.clone();
+    if let Some(vars) = keys.get_mut("vars") {
+        *vars = role.variables.iter().map(|(name, text)| (name.clone(), text.clone())).collect();
+    }
+    entry.finish(NamedServer { role, recipe, keys })
+}
+
+/// Lets a server run from its image, if it has one. Of its recipe, only the protocol remains, and the
+/// port and the login if the recipe is the user's own.
+fn with_image(
+    role: Role,
+    entry: &Entry,
+    table: &ServerTable,
+    reader: &Reader,
+    folder: &Path,
+) -> Role {
+    let Entry { settings, path, .. } = entry;
+    let Some(image) = images::read(settings, path) else {
+        for key in ["start", "vars", "uid"].into_iter().filter(|_| table.image.is_none()) {
+            images::reject_without_image(settings, path, key);
+        }
+        return role;
+    };
+    check_script(settings, &format!("{path}.start"));
+    entry.reject("settings", "a server from an image", "pass them to its command in `start`");
+    let mut server = role.server.clone().expect("it is one");
+    if server.protocol == Some(Protocol::StandIn) {
+        entry.reject("image", "a stand-in", "to run a mock of your own, write [[nodes]]");
+    }
+    let role = Role {
+        start: table.start.clone().unwrap_or_default(),
+        ready: server.protocol.map(|_| READY.to_string()),
+        setup: server.protocol.map(|_| SETUP.to_string()),
+        uid: table.uid,
+        variables: images::vars(settings, path, true),
+        data: None,
+        image: Some(image),
+        ..role
+    };
+    if table.recipe.as_ref().is_some_and(|name| !name.ends_with(".toml")) {
+        let vars = settings.get("vars").and_then(Value::as_object).into_iter().flatten();
+        let vars = vars.map(|(name, value)| (name.clone(), plain(value))).collect();
+        let read =
+            |file: &Path| reader.recordings.text(&folder.join(file)).ok().map(|it| it.to_string());
+        image_logins::Settings { role: &role, vars: &vars, read: &read }.apply(&mut server);
+    }
+    Role { server: Some(server), ..role }
 }
 
 fn script(script: &Option<Spanned<String>>) -> Option<String> {

@@ -2,26 +2,30 @@
 //! probes for the controller. When it exits, the kernel kills all processes of the host.
 //!
 //! If a fault of the node's disk or clock needs a tracer, `traced` runs one as a thread of the agent.
-//! `shortcuts` runs aftermath's own programs without a shell.
+//! `shortcuts` runs aftermath's own programs without a shell, and `container` enters an image.
 
+mod container;
 mod shortcuts;
 mod traced;
 
 use super::host::log::Log;
 use super::host::protocol::{self, Config, End, Exit, Reply, Request, ScriptResult, reply};
 use super::host::syncs;
-use super::sandbox::{layout, mounts, user};
+use super::sandbox::{layout, mounts};
 use super::threads::{Lock, exit_on_panic};
 use super::virtual_time::orders::Order;
 use crate::os::identity::Identity;
+use crate::os::user;
 use nix::errno::Errno;
 use nix::sched::{CloneFlags, unshare};
 use nix::sys::signal::{Signal, kill, killpg};
 use nix::sys::wait::{WaitPidFlag, WaitStatus, wait, waitpid};
 use nix::unistd::{Pid, getpgid, sethostname};
 use std::collections::BTreeMap;
-use std::io;
+use std::fs;
+use std::io::{self, ErrorKind};
 use std::os::unix::process::{CommandExt, ExitStatusExt};
+use std::path::Path;
 use std::process::{Command, ExitStatus, Stdio};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{Sender, channel};
@@ -43,6 +47,8 @@ struct Agent {
     /// The probes and other scripts that are running, each with where its exit is awaited.
     scripts: Lock<BTreeMap<Pid, Sender<Exit>>>,
     is_terminating: AtomicBool,
+    /// The first process of the node's program.
+    program: OnceLock<Pid>,
     /// Set once `prepare` is over, if a fault needs it.
     traced: OnceLock<Traced>,
 }
@@ -58,6 +64,7 @@ pub fn main() -> io::Result<()> {
         config: serde_json::from_str(&config)?,
         scripts: Lock::default(),
         is_terminating: AtomicBool::new(false),
+        program: OnceLock::new(),
         traced: OnceLock::new(),
     });
     if agent.config.is_simulated {
@@ -93,7 +100,18 @@ impl Agent {
                 return Ok(End::Prepare(exit));
             }
         }
-        if let Some(uid) = self.config.uid {
+        let done = layout::inside(&layout::done(&self.config.name));
+        let is_done = self.config.is_once && Path::new(&done).exists();
+        if let Some(image) = &self.config.image {
+            container::enter(&self.config.name, image)?;
+            if !self.config.is_simulated {
+                // Docker lets any user listen on any port.
+                let _ = fs::write("/proc/sys/net/ipv4/ip_unprivileged_port_start", "0");
+            }
+            if image.uid != 0 {
+                user::enter_as(image.uid, image.gid, CloneFlags::empty())?;
+            }
+        } else if let Some(uid) = self.config.uid {
             user::enter_namespace(uid, CloneFlags::empty())?;
         }
         match self.config.trace {
@@ -103,7 +121,19 @@ impl Agent {
             Some(trace) => _ = self.traced.set(Traced::start(&self.config, trace)?),
             None => {}
         }
-        let start = self.start(self.logged_shell(&self.config.start))?;
+        if is_done {
+            return self.stay_idle();
+        }
+        let start = match self.start(self.program_command()) {
+            Ok(start) => *self.program.get_or_init(|| start),
+            Err(error) => return self.missing_program(error).map(End::Start),
+        };
+        if self.config.is_once {
+            return match self.reap_until(start) {
+                Exit::SUCCESS => fs::write(done, "").and_then(|()| self.stay_idle()),
+                exit => Ok(End::Start(exit)),
+            };
+        }
         reply(&Reply::Started);
         let agent = Arc::clone(self);
         thread::spawn(move || agent.serve());
@@ -116,16 +146,50 @@ impl Agent {
         Ok(End::Start(exit))
     }
 
+    /// Only answers the controller, because the node's task is done.
+    fn stay_idle(self: &Arc<Self>) -> io::Result<End> {
+        reply(&Reply::Started);
+        Arc::clone(self).serve();
+        Ok(End::Start(Exit::SUCCESS))
+    }
+
+    /// The exit with which a shell would report a program that cannot be started. An image's program
+    /// has no shell before it.
+    fn missing_program(&self, error: io::Error) -> io::Result<Exit> {
+        let Some(image) = &self.config.image else { return Err(error) };
+        eprintln!("cannot run {} in the image: {error}", image.arguments[0]);
+        Ok(Exit::Status(if error.kind() == ErrorKind::NotFound { 127 } else { 126 }))
+    }
+
     fn shell(&self, script: &str) -> Command {
-        let mut command = Command::new("/bin/sh");
-        command.args(["-ec", script]).env_clear().envs(&self.config.variables).process_group(0);
+        let command = match &self.config.image {
+            Some(image) => container::script(image, script, &self.config.variables["PATH"]),
+            _ => {
+                let mut shell = Command::new("/bin/sh");
+                shell.args(["-ec", script]);
+                shell
+            }
+        };
+        self.with_variables(command)
+    }
+
+    fn with_variables(&self, mut command: Command) -> Command {
+        command.env_clear().envs(&self.config.variables).process_group(0);
         command
     }
 
     fn logged_shell(&self, script: &str) -> Command {
-        let mut command = self.shell(script);
-        command.stdin(Stdio::null()).stdout(io::stderr());
-        command
+        logged(self.shell(script))
+    }
+
+    fn program_command(&self) -> Command {
+        let Some(image) = &self.config.image else { return self.logged_shell(&self.config.start) };
+        logged(
+            self.with_variables(container::program(
+                &image.arguments,
+                &self.config.variables["PATH"],
+            )),
+        )
     }
 
     /// Starts the program of the host, for which `shell` would run the script.
@@ -193,7 +257,7 @@ impl Agent {
                         let result = agent.run_script(&script, timeout, is_probe);
                         let result = result.unwrap_or_else(|error| ScriptResult {
                             exit: Exit::Status(1),
-                            errors: format!("\n    cannot start sh: {error}"),
+                            errors: format!("\n    cannot start the script: {error}"),
                         });
                         reply(&Reply::Finished { id, result });
                     });
@@ -215,11 +279,18 @@ impl Agent {
                 }
                 Request::Pause => self.pause(),
                 Request::Resume => _ = kill(ALL, Signal::SIGCONT),
-                Request::Terminate => {
-                    self.is_terminating.store(true, Ordering::SeqCst);
-                    let _ = kill(ALL, Signal::SIGTERM);
-                }
+                Request::Terminate if self.config.is_once => return,
+                Request::Terminate => self.terminate(),
             }
+        }
+    }
+
+    fn terminate(&self) {
+        if let Some((image, program)) = self.config.image.as_ref().zip(self.program.get()) {
+            let _ = kill(*program, Signal::try_from(image.stop_signal).ok());
+        } else {
+            self.is_terminating.store(true, Ordering::SeqCst);
+            let _ = kill(ALL, Signal::SIGTERM);
         }
     }
 
@@ -284,6 +355,11 @@ impl Agent {
         // A zombie counts: its other threads may still run.
         all.iter().any(|process| process.number != 1 && !is_script(process))
     }
+}
+
+fn logged(mut command: Command) -> Command {
+    command.stdin(Stdio::null()).stdout(io::stderr());
+    command
 }
 
 fn wait_status((id, status): (u32, ExitStatus)) -> nix::Result<WaitStatus> {

@@ -28,7 +28,7 @@ fn arguments_of(script: &str) -> Option<&str> {
 /// Starts the program of a host if it is one of aftermath's own, and if the agent can be copied.
 pub fn start(config: &Config) -> Option<Pid> {
     // Only loading a program drops the privileges that the agent has as another user.
-    if config.uid.is_some() {
+    if config.uid.is_some() || config.image.is_some() {
         return None;
     }
     let main = match arguments_of(&config.start)? {

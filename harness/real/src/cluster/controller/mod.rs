@@ -25,7 +25,7 @@ use super::network::Network;
 use super::network::switch::Switch;
 use super::run::Run;
 use super::sandbox::exchange::{self, Purpose, Request, Response};
-use super::sandbox::{disk_copies, mounts, origin};
+use super::sandbox::{disk_copies, images, mounts, origin};
 use super::threads::exit_on_panic;
 use super::virtual_time::orders::Order;
 use super::virtual_time::simulator;
@@ -56,6 +56,7 @@ pub fn main() -> io::Result<()> {
     exit_on_panic();
     thread::spawn(exit_with_parent);
     mounts::prepare_sandbox()?;
+    images::mount_linked()?;
     match exchange::read_request()? {
         Request::Probe => probe_network(),
         Request::Run(spec, plan, _) if spec.deterministic => simulate(&spec, &plan),

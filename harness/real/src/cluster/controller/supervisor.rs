@@ -103,6 +103,9 @@ fn never_runs(run: &Run, node: &Node) -> bool {
 fn keeps_failing(node: &Node, end: &End) -> Error {
     let name = node.name();
     let log = node.host.log.last_start(name);
+    if let Some(why) = needs_two_users(node, end) {
+        return why;
+    }
     if node.role.server.is_some() {
         return Error::Setup(format!("the server {name} {end} without any fault; {log}"));
     }
@@ -129,11 +132,48 @@ fn record_exit(run: &Run, node: &str, end: &End, cause: Option<usize>) {
 
 /// The error for a node whose server could not start, or exited before the load.
 fn failed_start(node: &Node, end: &End) -> Error {
+    if let Some(why) = needs_two_users(node, end) {
+        return why;
+    }
     let has_succeeded = matches!(end, End::Start(Exit::SUCCESS));
-    let hint = if has_succeeded { "; `start` must stay in the foreground" } else { "" };
+    let hint = if has_succeeded {
+        "; `start` must stay in the foreground, or have `once = true`"
+    } else {
+        ""
+    };
     let why = format!("the node {} {end}{hint}; {}", node.name(), node.host.log_ending());
     match end {
         End::Start(_) | End::Prepare(_) => Error::Setup(why),
         End::Broken(_) => Error::Harness(why),
     }
+}
+
+/// The error for a node from an image whose log says that it could not change a user or an owner.
+fn needs_two_users(node: &Node, end: &End) -> Option<Error> {
+    const CALLS: [&str; 9] = [
+        "chown",
+        "gosu",
+        "initgroups",
+        "setgid",
+        "setgroups",
+        "setpriv",
+        "setuid",
+        "su-exec",
+        "switching to",
+    ];
+    const REFUSALS: [&str; 2] = ["invalid argument", "not permitted"];
+    let image = node.role.unpacked()?;
+    let log = node.host.log.last_start(node.name());
+    let is_refusal = |line: &str| {
+        CALLS.iter().any(|it| line.contains(it)) && REFUSALS.iter().any(|it| line.contains(it))
+    };
+    log.to_lowercase().lines().any(is_refusal).then(|| {
+        Error::Setup(format!(
+            "the node {} {end}, and its image seems to need two users; {log}\n  A node has only one \
+             user, here {}. Write the id of the user that the program should end up as, such as \
+             uid = 101. Most entrypoints then change no user. Otherwise replace the `entrypoint`.",
+            node.name(),
+            image.uid
+        ))
+    })
 }

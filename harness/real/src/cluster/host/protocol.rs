@@ -2,6 +2,7 @@
 
 use crate::cluster::sandbox::environment::Variables;
 use crate::cluster::sandbox::mounts::Mounts;
+use aftermath_core::image::Unpacked;
 use aftermath_interpose::trace::{Clock, Watch};
 use serde::{Deserialize, Serialize};
 use std::fmt;
@@ -23,6 +24,10 @@ pub struct Config {
     pub prepare: Option<String>,
     pub uid: Option<u32>,
     pub start: String,
+    /// Set if it runs from an image, which then has the command.
+    pub image: Option<Unpacked>,
+    /// Whether `start` is a task, after which the node stays idle.
+    pub is_once: bool,
     /// A client's script gets the agent's stdin and stdout, so its agent exchanges no messages.
     pub is_client: bool,
     /// Whether it runs in virtual time, where the simulator is its tracer.
@@ -77,7 +82,8 @@ pub enum Request {
     },
     Pause,
     Resume,
-    /// Send SIGTERM to all processes, and exit when they have.
+    /// Send SIGTERM to all processes, and exit when they have. In an image, only its first process
+    /// gets its stop signal, as in Docker.
     Terminate,
     /// A fault of the clock or the disk has started or healed.
     Retrace(Trace),

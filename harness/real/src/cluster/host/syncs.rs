@@ -4,6 +4,7 @@ use super::protocol::{Config, Trace};
 use crate::cluster::sandbox::layout;
 use crate::disk::{Device, Durable, Model};
 use crate::tracer::{is_within, resolve};
+use aftermath_core::image::VolumeSource;
 use aftermath_core::seed::{Draw, Seed};
 use aftermath_interpose::trace::{Begun, SyncCall};
 use std::io;
@@ -20,7 +21,9 @@ pub struct Syncs {
 /// The folders of a node's disk, under each path that they have in the node. Call it there.
 pub fn folders(config: &Config) -> io::Result<Vec<PathBuf>> {
     let roots = layout::disk(&config.name).map(|folder| Ok(layout::inside(&folder).into()));
-    config.mounts.private.iter().map(std::fs::canonicalize).chain(roots).collect()
+    let volumes = config.image.iter().flat_map(|image| &image.volumes);
+    let own = volumes.filter(|it| it.source == VolumeSource::Own).map(|it| Ok((&it.target).into()));
+    config.mounts.private.iter().map(std::fs::canonicalize).chain(own).chain(roots).collect()
 }
 
 impl Syncs {

@@ -6,7 +6,7 @@ use super::protocol::Config;
 use crate::cluster::sandbox::environment::{self, Variables};
 use crate::cluster::sandbox::layout::{self, outside};
 use crate::cluster::sandbox::mounts::{Mounts, bind, mount_memory};
-use crate::cluster::sandbox::prepared;
+use crate::cluster::sandbox::{images, prepared};
 use aftermath_core::cluster::{ClusterSpec, Role};
 use std::fs::{self, Permissions};
 use std::io;
@@ -39,6 +39,8 @@ impl Topology {
             prepare: None,
             uid: None,
             start: spec.client.run.clone(),
+            image: None,
+            is_once: false,
             is_client: true,
             is_simulated: spec.deterministic,
             trace: None,
@@ -49,6 +51,8 @@ impl Topology {
                 prepare: role.prepare.clone(),
                 uid: role.uid,
                 start: prepared::start_script(role),
+                image: role.unpacked().cloned(),
+                is_once: role.is_once,
                 is_client: false,
                 name: name.clone(),
                 ..template.clone()
@@ -57,7 +61,12 @@ impl Topology {
             config.mounts.has_memory = true;
             config.variables.extend(role.variables.clone());
             set(&mut config.variables, [("ROLE", &role.name), ("I", &name[role.name.len()..])]);
-            nodes.push((host(number, node_address(number), config), role.clone()));
+            let mut host = host(number, node_address(number), config);
+            if let Some(image) = role.unpacked() {
+                let variables = &mut host.config.variables;
+                *variables = environment::in_image(spec, role, image, variables);
+            }
+            nodes.push((host, role.clone()));
         }
         let mut clients = Vec::new();
         for client in 0..spec.client.count as usize {
@@ -93,8 +102,11 @@ impl Topology {
         let mut text = "127.0.0.1 localhost\n::1 ip6-localhost\n".to_string();
         for (host, role) in &self.nodes {
             text += &format!("{} {}", host.address, host.name());
-            if spec.has_built_in_programs() && host.name() == format!("{}1", role.name) {
-                text += &format!(" {}", role.name);
+            if host.name() == format!("{}1", role.name) {
+                let has_own_name = spec.has_built_in_programs() || role.image.is_some();
+                for name in has_own_name.then_some(&role.name).into_iter().chain(&role.hosts) {
+                    text += &format!(" {name}");
+                }
             }
             text.push('\n');
         }
@@ -110,18 +122,18 @@ impl Topology {
         fs::set_permissions(layout::SOURCE, Permissions::from_mode(0o700))?;
         for (host, role) in &self.nodes {
             let name = host.name();
-            if role.data.is_none() || fs::rename(layout::prepared(name), outside(name)).is_err() {
-                fs::create_dir(outside(name))?;
-            }
+            create_or_take(name, role.data.is_some() || role.image.is_some())?;
         }
         for (host, _) in &self.clients {
             fs::create_dir(outside(host.name()))?;
         }
         fs::write(outside(layout::HOSTS_FILE), self.hosts_file(spec))?;
-        for folder in [layout::SHARED, layout::BIN, layout::MEMORY] {
+        create_or_take(layout::SHARED, spec.roles.iter().any(|role| role.image.is_some()))?;
+        for folder in [layout::BIN, layout::MEMORY] {
             fs::create_dir(outside(folder))?;
         }
         mount_memory(&outside(layout::MEMORY))?;
+        images::provide(spec)?;
         if environment::needs_alias(spec) {
             fs::create_dir(outside(layout::HERE))?;
             bind(&spec.folder, outside(layout::HERE))?;
@@ -133,6 +145,14 @@ impl Topology {
         fs::set_permissions(outside(layout::FENCE_PROGRAM), Permissions::from_mode(0o755))?;
         provide_program(&outside(layout::PROGRAM))
     }
+}
+
+/// Creates a folder of the hosts, unless the run has got a prepared one.
+fn create_or_take(name: &str, may_be_prepared: bool) -> io::Result<()> {
+    if may_be_prepared && fs::rename(layout::prepared(name), outside(name)).is_ok() {
+        return Ok(());
+    }
+    fs::create_dir(outside(name))
 }
 
 fn host(number: usize, address: Ipv4Addr, mut config: Config) -> Host {

@@ -113,6 +113,11 @@ impl Network {
         bytes.map_or_else(|| self.state.lock().switch.has_talked(host), |bytes| bytes > 0)
     }
 
+    /// The bytes that a host has sent and received; `None` in real time, where they are not counted.
+    pub fn host_bytes(&self, host: usize) -> Option<u64> {
+        self.order(Order::HostBytes(host))
+    }
+
     /// The bytes that nodes have sent to nodes.
     pub fn peer_bytes(&self) -> u64 {
         self.order(Order::PeerBytes).unwrap_or_else(|| self.state.lock().switch.peer_bytes())

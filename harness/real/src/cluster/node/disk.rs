@@ -1,5 +1,6 @@
 //! The disk of a node, from the controller: its folders, and what faults do to them.
 
+use super::layer::Written;
 use crate::cluster::sandbox::{layout, mounts};
 use crate::disk::{self, Durable, Model, Remains, Unsynced};
 use crate::error::{Error, Result};
@@ -32,6 +33,10 @@ pub struct Disk {
     store: String,
     /// The folder that holds the node's /tmp and /dev/shm.
     memory: PathBuf,
+    /// The folder with what the node has written over its image, if it has one.
+    layer: PathBuf,
+    /// Those files when the load began.
+    pub layer_before_load: Written,
     /// Whether it can lose power, so that durable copies are kept.
     pub has_copies: bool,
     /// The number of faults that keep it full.
@@ -46,7 +51,9 @@ impl Disk {
         roots.iter().chain([&store]).try_for_each(fs::create_dir_all)?;
         roots.iter().filter(|_| can_fill).try_for_each(|root| mounts::mount_memory(root))?;
         let memory = layout::outside(&layout::memory(node)).into();
-        Ok(Disk { roots, store, memory, has_copies, fillings: 0 })
+        let layer = layout::outside(&layout::layer(node)).into();
+        let layer_before_load = Written::default();
+        Ok(Disk { roots, store, memory, layer, layer_before_load, has_copies, fillings: 0 })
     }
 
     /// A script may have replaced a folder with a link, whose target a fault must not touch.
@@ -100,6 +107,9 @@ impl Disk {
             !self.files("*")?.is_empty() || fs::read_dir(&self.roots[0])?.next().is_some();
         for folder in self.roots()?.iter().chain([&self.store]) {
             empty_folder(folder.as_ref())?;
+        }
+        if self.layer.exists() {
+            empty_folder(&self.layer)?;
         }
         self.flush().map(|()| had_files)
     }

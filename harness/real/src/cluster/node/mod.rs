@@ -5,11 +5,13 @@
 //! | `instance` | the processes of a node from one start to their end |
 //! | `setup` | takes a node from its start until it can serve |
 //! | `disk` | the folders of a node, and how they are damaged |
+//! | `layer` | what a node from an image writes outside its volumes |
 //! | `traced_fault` | the faults of its clock and its syncs, which its tracer carries out |
 //! | `leaders` | probes which node leads when |
 
 pub mod disk;
 pub mod instance;
+pub mod layer;
 pub mod leaders;
 pub mod setup;
 pub mod traced_fault;

@@ -3,8 +3,10 @@
 
 use super::Node;
 use crate::cluster::host::protocol::{Exit, ScriptResult};
+use crate::cluster::sandbox::layout;
 use crate::cluster::threads::in_parallel;
 use crate::error::{Error, Result};
+use std::path::Path;
 use std::time::{Duration, Instant};
 
 const RETRY: Duration = Duration::from_millis(50);
@@ -81,7 +83,12 @@ pub fn await_ready<'a>(
     not_ready.into_iter().flatten().collect()
 }
 
+/// Runs the `setup` of a node, unless its disk comes from a snapshot that has the result.
 pub fn set_up(node: &Node) -> Result<()> {
+    if node.role.image.is_some() && Path::new(&layout::outside(&layout::done(node.name()))).exists()
+    {
+        return Ok(());
+    }
     node.role.setup.as_ref().map_or(Ok(()), |setup| run_once(node, "setup", setup))
 }
 

@@ -31,6 +31,7 @@
 //! | `replicas` | makes the final reads of the other clients, and compares them |
 //! | `missing_writes` | counts the writes that each of them lacks |
 //! | `reads` | makes the reads that stay out of the history |
+//! | `first_start` | takes the place of all phases, to make the snapshot of nodes from images |
 //! | `self_test` | takes the place of the load and of finish, to test the recipe's client |
 //! | `application/` | takes the place of the workload and of finish, with inputs and outputs |
 
@@ -38,6 +39,7 @@ mod absence;
 mod actions;
 mod application;
 mod finish;
+mod first_start;
 mod load;
 mod missing_writes;
 mod operator;
@@ -61,6 +63,9 @@ pub fn execute(run: &'static Run, purpose: Purpose, begun: Instant) -> Result<()
     faults::prepare(run);
     if purpose == Purpose::PrepareData {
         return startup::start_nodes(run);
+    }
+    if purpose == Purpose::Snapshot {
+        return first_start::start_and_stop(run);
     }
     startup::start_cluster(run)?;
     if run.spec.application.is_some() {

@@ -54,21 +54,27 @@ pub fn flush_nodes(run: &Run) -> Result<()> {
 pub fn start_nodes(run: &Run) -> Result<()> {
     let mut waiting: Vec<&Node> = run.nodes.iter().filter(|node| !node.is_held()).collect();
     while !waiting.is_empty() {
-        let is_waiting = |role: &String| waiting.iter().any(|node| node.role.name == *role);
-        let (later, next): (Vec<&Node>, Vec<&Node>) =
-            waiting.iter().partition(|node| node.role.after.iter().any(is_waiting));
-        if next.is_empty() {
-            return Err(Error::Setup("the roles wait for each other; change `after`".to_string()));
-        }
-        for node in &next {
-            node.start().map_err(|error| {
-                Error::Harness(format!("cannot start {}: {error}", node.name()))
-            })?;
-        }
-        await_nodes(run, &next)?;
-        waiting = later;
+        start_next(run, &mut waiting)?;
     }
     Ok(())
+}
+
+/// Starts those of the waiting nodes that wait for none of the others, and returns them once they are
+/// set up.
+pub fn start_next<'a>(run: &Run, waiting: &mut Vec<&'a Node>) -> Result<Vec<&'a Node>> {
+    let is_waiting = |role: &String| waiting.iter().any(|node| node.role.name == *role);
+    let (later, next): (Vec<&Node>, Vec<&Node>) =
+        waiting.iter().partition(|node| node.role.after.iter().any(is_waiting));
+    if next.is_empty() {
+        return Err(Error::Setup("the roles wait for each other; change `after`".to_string()));
+    }
+    for node in &next {
+        node.start()
+            .map_err(|error| Error::Harness(format!("cannot start {}: {error}", node.name())))?;
+    }
+    await_nodes(run, &next)?;
+    *waiting = later;
+    Ok(next)
 }
 
 /// Waits until nodes that have just started are ready, and runs `setup`.
@@ -94,6 +100,9 @@ fn not_ready(node: &Node, probe: Option<ScriptResult>) -> String {
             "the node {name} was not ready within {within:?} (`ready_within`): `ready` \
              {exit}{errors}\n  {log}"
         ),
+        None if node.role.is_once => {
+            format!("the task of {name} did not end within {within:?} (`ready_within`); {log}")
+        }
         None => format!("the node {name} did not start within {within:?} (`ready_within`); {log}"),
     }
 }

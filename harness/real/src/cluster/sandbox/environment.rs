@@ -2,7 +2,8 @@
 
 use super::layout;
 use aftermath_core::application::Application;
-use aftermath_core::cluster::{Action, ClusterSpec};
+use aftermath_core::cluster::{Action, ClusterSpec, RESERVED_VARS, Role};
+use aftermath_core::image::Unpacked;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
@@ -58,6 +59,29 @@ pub fn common(spec: &ClusterSpec, seed: u64) -> Variables {
     variables
 }
 
+/// The variables of a node from an image, given those that it would have otherwise. It gets none of
+/// the machine's, and of aftermath's only those that its scripts name: to an entrypoint, `SEED` or
+/// `ROLE` may mean something else.
+pub fn in_image(spec: &ClusterSpec, role: &Role, image: &Unpacked, usual: &Variables) -> Variables {
+    let optional = [&role.ready, &role.leads, &role.setup];
+    let scripts = optional.into_iter().flatten().chain([&role.start]);
+    let named = named_in(scripts.chain(spec.actions.iter().flat_map(Action::scripts)));
+    let mut variables = usual.clone();
+    variables.retain(|name, _| RESERVED_VARS.contains(&&**name) && named.contains(&**name));
+    variables.insert("HOSTNAME".to_string(), usual["NAME"].clone());
+    variables.extend(image.variables.clone());
+    variables.extend(spec.vars.clone().into_iter().filter(|(name, _)| name != "PATH"));
+    variables.extend(role.variables.clone());
+    variables
+}
+
+/// The names of the variables that scripts use.
+fn named_in<'a>(scripts: impl Iterator<Item = &'a String>) -> BTreeSet<&'a str> {
+    let is_end = |c: char| !c.is_ascii_alphanumeric() && c != '_';
+    let uses = scripts.flat_map(|script| script.split('$').skip(1));
+    uses.filter_map(|rest| rest.trim_start_matches('{').split(is_end).next()).collect()
+}
+
 /// Whether the scenario's folder is one of which each host has its own, such as /tmp.
 pub fn needs_alias(spec: &ClusterSpec) -> bool {
     layout::FRESH.iter().any(|folder| spec.folder == Path::new(folder))
@@ -88,13 +112,7 @@ pub fn inherited(spec: &ClusterSpec) -> Variables {
         .chain([&spec.client.run])
         .chain(of_application)
         .chain(spec.actions.iter().flat_map(Action::scripts));
-    let named = BTreeSet::from_iter(
-        scripts.flat_map(|script| script.split('$').skip(1)).filter_map(|rest| {
-            rest.trim_start_matches('{')
-                .split(|c: char| !c.is_ascii_alphanumeric() && c != '_')
-                .next()
-        }),
-    );
+    let named = named_in(scripts);
     std::env::vars_os()
         .filter_map(|(name, value)| Some((name.into_string().ok()?, value.into_string().ok()?)))
         .filter(|(name, _)| {

@@ -30,6 +30,8 @@ pub enum Purpose {
     Reference,
     /// Only the start and the `setup` of the nodes, whose folders are then cached.
     PrepareData,
+    /// Only the first start of nodes from images, whose disks are then cached.
+    Snapshot,
 }
 
 #[derive(Default, Serialize, Deserialize)]

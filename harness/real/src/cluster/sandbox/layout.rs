@@ -1,6 +1,9 @@
 //! The files of a run, as its nodes see them. The paths are short, for Unix sockets, and the same
 //! in every run.
 
+use aftermath_core::hash::TraceHash;
+use std::hash::Hasher;
+
 /// The folder with the files of all hosts, relative to the working directory of the sandbox.
 pub const SOURCE: &str = "hosts";
 
@@ -65,4 +68,33 @@ pub fn durable(node: &str) -> String {
 /// The folders of a node's disk.
 pub fn disk(node: &str) -> [String; 2] {
     [node.to_string(), private(node)]
+}
+
+/// The root of an unpacked image.
+pub fn image(digest: &str) -> String {
+    format!("images/{digest}")
+}
+
+/// The folder in memory with what is written over the image of a node, or over a bind mount.
+pub fn layer(name: &str) -> String {
+    format!("{MEMORY}/layers/{name}")
+}
+
+/// The folder in a [`layer`] that has the written files.
+pub const UPPER: &str = "upper";
+
+pub fn shared_volume(name: &str) -> String {
+    format!("{SHARED}/{name}")
+}
+
+/// The copy of a file or a folder of the machine that images mount.
+pub fn bound(source: &str) -> String {
+    let mut hash = TraceHash::default();
+    hash.write(source.as_bytes());
+    format!("bound/{:016x}", hash.finish())
+}
+
+/// The file on a node's disk which says that its task or its `setup` is done.
+pub fn done(node: &str) -> String {
+    format!("{node}/.aftermath-done")
 }

@@ -4,29 +4,32 @@
 //! | module | contents |
 //! |---|---|
 //! | `exchange` | the request that goes into the sandbox, and the response that comes out |
-//! | `user` | enters a user namespace |
 //! | `layout` | the paths of the files of a run |
 //! | `mounts` | the file system that a host sees |
 //! | `origin` | the paths of the sender of an archive |
 //! | `disk_copies` | the disks of the nodes, for an archive |
 //! | `environment` | the variables that its commands get |
 //! | `prepared` | the cache of the data folders with which servers start |
+//! | `images` | the images of a run, and the volumes that they share |
+//! | `snapshot` | the cache of the disks of nodes from images, after their first start |
 //! | `stop` | a run that stops at an instant, and stays for inspection |
 
 pub mod disk_copies;
 pub mod environment;
 pub mod exchange;
+pub mod images;
 pub mod layout;
 pub mod mounts;
 pub mod origin;
 pub mod prepared;
+pub mod snapshot;
 pub mod stop;
-pub mod user;
 
 use crate::error::{Error, Result};
 use crate::os::guard::{Guard, remove_folder};
 use crate::os::process::Process;
 use crate::os::spawn::subprocess;
+use crate::os::user;
 use aftermath_core::cluster::{Blindness, ClusterSpec, Control};
 use aftermath_core::hosts::RunError;
 use aftermath_core::workload::{Recorded, WorkloadPlan};
@@ -107,8 +110,17 @@ fn cannot_start(error: io::Error) -> Error {
 fn prepare_folder(request: &Request) -> Result<Guard> {
     let guard = Guard::start(&std::env::temp_dir()).map_err(cannot_start)?;
     exchange::write_request(guard.folder(), request).map_err(cannot_start)?;
-    if let Request::Run(spec, plan, _) = request {
+    if let Request::Run(spec, plan, purpose) = request {
+        images::link(spec, guard.folder()).map_err(cannot_start)?;
         provide_data(spec, plan, guard.folder())?;
+        if *purpose != Purpose::Snapshot {
+            snapshot::provide(spec, guard.folder(), |keep| {
+                let mut maker = spec.clone();
+                // The archive has only the disks of the run itself.
+                maker.archiving.disks = None;
+                keep(prepare(&maker, plan, Purpose::Snapshot)?.0.folder())
+            });
+        }
     }
     Ok(guard)
 }
@@ -159,9 +171,19 @@ fn provide_data(spec: &ClusterSpec, plan: &WorkloadPlan, folder: &Path) -> Resul
     Ok(())
 }
 
-/// Runs the cluster that makes prepared data, and copies the folder of its node to `target`. The
-/// seed is fixed, so that the files are the same whichever run has needed them first.
+/// Runs the cluster that makes prepared data, and copies the folder of its node to `target`.
 fn make_data(maker: &ClusterSpec, plan: &WorkloadPlan, target: &Path) -> io::Result<()> {
+    let (guard, recorded) = prepare(maker, plan, Purpose::PrepareData)?;
+    prepared::copy_folder(&guard.folder().join(layout::outside(&recorded.nodes[0])), target)
+}
+
+/// Makes a run whose files later runs start with. The seed is fixed, so that the files are the same
+/// whichever run has needed them first.
+fn prepare(
+    maker: &ClusterSpec,
+    plan: &WorkloadPlan,
+    purpose: Purpose,
+) -> io::Result<(Guard, Recorded)> {
     let plan = WorkloadPlan {
         seed: 0,
         faults: Vec::new(),
@@ -171,14 +193,12 @@ fn make_data(maker: &ClusterSpec, plan: &WorkloadPlan, target: &Path) -> io::Res
         application: None,
         ..plan.clone()
     };
-    let request = Request::Run(Box::new(maker.clone()), Box::new(plan), Purpose::PrepareData);
+    let request = Request::Run(Box::new(maker.clone()), Box::new(plan), purpose);
     let guard = launch(&request).map_err(io::Error::other)?;
     let recorded = exchange::read_response(guard.folder())?.recorded;
     match recorded.impossible {
         Some(why) => Err(io::Error::other(why)),
-        None => {
-            prepared::copy_folder(&guard.folder().join(layout::outside(&recorded.nodes[0])), target)
-        }
+        None => Ok((guard, recorded)),
     }
 }
 

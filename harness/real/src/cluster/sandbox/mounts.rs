@@ -155,6 +155,25 @@ pub fn bind(source: impl AsRef<Path>, target: impl AsRef<Path>) -> io::Result<()
         .map_err(|error| failed("mount", target, error))
 }
 
+/// Mounts a folder at `target`, so that all changes go to the folder `layer` instead.
+pub fn mount_overlay(original: &Path, layer: &Path, target: &Path) -> io::Result<()> {
+    let [upper, work] = [layout::UPPER, "work"].map(|name| layer.join(name));
+    fs::create_dir_all(&upper)?;
+    fs::create_dir_all(&work)?;
+    // A path may have the commas and colons that separate these options.
+    let folders = [Saved::open(original)?, Saved::open(upper)?, Saved::open(work)?];
+    let [lower, upper, work] = folders.each_ref().map(|it| it.path().display().to_string());
+    let options = format!("userxattr,lowerdir={lower},upperdir={upper},workdir={work}");
+    mount(Some("overlay"), target, Some("overlay"), MsFlags::empty(), Some(&*options)).map_err(|error| {
+        io::Error::other(format!(
+            "cannot mount {} as an overlay: {}; images need Linux 5.11 with the module `overlay`, \
+             and a folder that has no other mount below it",
+            original.display(),
+            error.desc()
+        ))
+    })
+}
+
 /// Puts a folder of the sandbox into memory.
 pub fn mount_memory(folder: &str) -> io::Result<()> {
     mount_new("tmpfs", folder, MsFlags::MS_NOSUID, "mode=755")

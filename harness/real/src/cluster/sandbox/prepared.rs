@@ -9,30 +9,21 @@
 //!
 //! Without a usable cache, each node runs the script itself, as it does after the loss of its disk.
 
-#![allow(clippy::disallowed_types, reason = "these dates are those of files, and reach no record")]
-
 use super::{environment, layout};
 use crate::error::{Error, Result};
-use crate::os::guard::remove_folder;
+use crate::os::cache;
 use crate::os::text::printable;
+use aftermath_core::cache::DATA;
 use aftermath_core::cluster::{ClusterSpec, PreparedData, Role};
 use aftermath_core::finding::Archiving;
 use aftermath_core::hash::TraceHash;
-use std::fs::{self, DirBuilder, File};
+use std::fs;
 use std::hash::{Hash, Hasher};
 use std::io;
-use std::os::unix::fs::{DirBuilderExt, MetadataExt, symlink};
+use std::os::unix::fs::{MetadataExt, symlink};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::sync::Mutex;
-use std::time::{Duration, SystemTime};
-
-/// An entry that has not been used for this long is removed when another is added.
-const UNUSED_FOR: Duration = Duration::from_secs(7 * 24 * 3600);
-
-/// Every copied file gets this date, counted from 1970, so that a run does not depend on when its
-/// entry was made.
-const FILE_DATE: Duration = Duration::from_secs(1_600_000_000);
 
 /// Runs of one command wait for each other instead of making the same entry.
 static MAKING: Mutex<()> = Mutex::new(());
@@ -55,24 +46,13 @@ impl Entry {
         let key = key(&maker, data).map_err(|why| {
             Error::Setup(format!("`depends_on` of the server `{}` failed: {why}", role.name))
         })?;
-        Ok(cache_folder().map(|cache| Entry { folder: cache.join(format!("{key:016x}")), maker }))
+        Ok(cache::shelf(DATA)
+            .map(|shelf| Entry { folder: shelf.join(format!("{key:016x}")), maker }))
     }
 
     /// Makes the entry unless it exists. `make` gets a path, to which it copies the prepared folder.
     pub fn ensure(&self, make: impl FnOnce(&Path) -> io::Result<()>) -> io::Result<()> {
-        let _making = MAKING.lock();
-        if !self.folder.is_dir() {
-            remove_unused(self.folder.parent().expect("it is in the cache"));
-            let draft = self.folder.with_extension(std::process::id().to_string());
-            remove_folder(&draft)?;
-            let made = make(&draft).and_then(|()| fs::rename(&draft, &self.folder));
-            // Another command may have made the same entry first.
-            remove_folder(&draft)?;
-            if !self.folder.is_dir() {
-                return made;
-            }
-        }
-        File::open(&self.folder)?.set_modified(SystemTime::now())
+        cache::ensure(&self.folder, &MAKING, make)
     }
 
     /// Copies the entry to where the controller of a run finds it for a node.
@@ -116,17 +96,6 @@ fn maker(spec: &ClusterSpec, role: &Role, data: &PreparedData) -> ClusterSpec {
     ClusterSpec { roles: vec![role], application: None, version_from: None, ..spec.clone() }
 }
 
-/// `$AFTERMATH_CACHE`, or else the usual place of a user's caches.
-fn cache_folder() -> Option<PathBuf> {
-    let variable =
-        |name| std::env::var_os(name).filter(|value| !value.is_empty()).map(PathBuf::from);
-    let caches = variable("XDG_CACHE_HOME").or_else(|| Some(variable("HOME")?.join(".cache")));
-    let own = variable("AFTERMATH_CACHE").or_else(|| Some(caches?.join("aftermath")))?;
-    let folder = std::path::absolute(own.join("data")).ok()?;
-    DirBuilder::new().recursive(true).mode(0o700).create(&folder).ok()?;
-    Some(folder)
-}
-
 /// The hash of all that the files are made from.
 fn key(maker: &ClusterSpec, data: &PreparedData) -> io::Result<u64> {
     let role = &maker.roles[0];
@@ -161,19 +130,6 @@ fn key(maker: &ClusterSpec, data: &PreparedData) -> io::Result<u64> {
     Ok(hash.finish())
 }
 
-fn remove_unused(cache: &Path) {
-    for entry in fs::read_dir(cache).into_iter().flatten().flatten() {
-        let used = entry.metadata().and_then(|folder| folder.modified());
-        // Only what has the name of an entry is aftermath's to remove.
-        let name = entry.file_name();
-        let stem = name.to_str().and_then(|name| name.split('.').next()).unwrap_or_default();
-        let is_entry = stem.len() == 16 && stem.chars().all(|digit| digit.is_ascii_hexdigit());
-        if is_entry && used.is_ok_and(|used| used.elapsed().is_ok_and(|age| age > UNUSED_FOR)) {
-            let _ = remove_folder(&entry.path());
-        }
-    }
-}
-
 /// Copies a folder with its permissions and links. Sockets and pipes are left out.
 pub fn copy_folder(from: &Path, to: &Path) -> io::Result<()> {
     fs::create_dir(to)?;
@@ -190,7 +146,7 @@ pub fn copy_folder(from: &Path, to: &Path) -> io::Result<()> {
             fs::copy(entry.path(), &target)?;
         }
         if kind.is_dir() || kind.is_file() {
-            File::open(&target)?.set_modified(SystemTime::UNIX_EPOCH + FILE_DATE)?;
+            cache::set_fixed_date(&target)?;
         }
     }
     fs::set_permissions(to, fs::metadata(from)?.permissions())

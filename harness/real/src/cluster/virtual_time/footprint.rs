@@ -3,6 +3,7 @@
 use crate::cluster::sandbox::{environment, layout};
 use aftermath_core::cluster::ClusterSpec;
 use aftermath_core::finding::{Access, FILE_USES_FILE, FileUse, SURROUNDINGS_FILE, Surroundings};
+use aftermath_core::image::{Volume, VolumeSource};
 use std::collections::BTreeSet;
 use std::fs::{self, File};
 use std::io::{self, Write};
@@ -16,13 +17,15 @@ pub struct Footprint {
     surroundings: Surroundings,
     /// The `private` folders of all roles.
     private: Vec<String>,
+    /// For each node, the volumes of its image; `None` if it has no image.
+    volumes: Vec<Option<Vec<Volume>>>,
     uses: BTreeSet<FileUse>,
 }
 
 impl Footprint {
     /// `None` unless the run is asked for its footprint.
     pub fn of(spec: &ClusterSpec) -> Option<Footprint> {
-        Some(Footprint {
+        let mut footprint = Footprint {
             folder: spec.archiving.footprint.clone()?,
             surroundings: Surroundings {
                 here: spec.folder.clone(),
@@ -30,12 +33,27 @@ impl Footprint {
                 kept: environment::kept_paths(spec),
             },
             private: spec.roles.iter().flat_map(|role| role.private.clone()).collect(),
+            volumes: spec.nodes().map(|(_, role)| Some(role.unpacked()?.volumes.clone())).collect(),
             uses: BTreeSet::new(),
-        })
+        };
+        // aftermath itself reads the source of each bind mount.
+        for volume in footprint.volumes.iter().flatten().flatten() {
+            if let VolumeSource::Bind(source) = &volume.source {
+                footprint
+                    .uses
+                    .insert(FileUse { path: spec.folder.join(source), access: Access::Read });
+            }
+        }
+        Some(footprint)
     }
 
     /// Notes a path as a host has named it, unless the file is the host's own.
-    pub fn add(&mut self, path: PathBuf, access: Access) {
+    pub fn add(&mut self, host: Option<usize>, path: PathBuf, access: Access) {
+        if let Some(Some(volumes)) = host.and_then(|host| self.volumes.get(host)) {
+            let path = source_of(&path, volumes).map(|source| self.surroundings.here.join(source));
+            let path = path.filter(|path| path.to_str().is_some());
+            return self.uses.extend(path.map(|path| FileUse { path, access }));
+        }
         let path = match path.strip_prefix(layout::inside(layout::HERE)) {
             Ok(below_alias) => self.surroundings.here.join(below_alias),
             Err(_) if self.is_of_host(&path) => return,
@@ -66,4 +84,12 @@ impl Footprint {
         let path = self.folder.join(FILE_USES_FILE);
         File::options().create(true).append(true).open(path)?.write_all(&lines)
     }
+}
+
+/// The file of the machine that a path in an image stands for, if it lies in a bind mount. The digest
+/// of the image covers all others.
+fn source_of(path: &Path, volumes: &[Volume]) -> Option<PathBuf> {
+    let volume = volumes.iter().rfind(|volume| path.starts_with(&volume.target))?;
+    let VolumeSource::Bind(source) = &volume.source else { return None };
+    Some(Path::new(source).iter().chain(path.strip_prefix(&volume.target).ok()?).collect())
 }

@@ -279,9 +279,9 @@ impl Supervisor for Faults {
         self.footprint.is_some()
     }
 
-    fn use_file(&mut self, path: PathBuf, access: Access) {
+    fn use_file(&mut self, host: Option<usize>, path: PathBuf, access: Access) {
         if let Some(footprint) = &self.footprint {
-            footprint.borrow_mut().add(path, access);
+            footprint.borrow_mut().add(host, path, access);
         }
     }
 

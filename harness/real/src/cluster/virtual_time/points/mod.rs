@@ -102,6 +102,13 @@ impl Watch {
         if plan.observes_points || plan.follows_steps {
             dirty.resize_with(nodes, DirtyFiles::default);
         }
+        // The simulator looks only for handlers of SIGTERM. An image names another signal to handle it.
+        let mut points = Points::default();
+        for (node, role) in spec.nodes() {
+            if role.unpacked().is_some_and(|image| image.stop_signal != nix::libc::SIGTERM) {
+                points.with_sigterm_handler.insert(node);
+            }
+        }
         Watch {
             dirty,
             roles: spec.nodes().map(|(_, role)| role.name.clone()).collect(),
@@ -116,7 +123,7 @@ impl Watch {
             tallies: BTreeMap::new(),
             is_new_step: false,
             unread: BTreeMap::new(),
-            points: Points::default(),
+            points,
             triggers,
         }
     }

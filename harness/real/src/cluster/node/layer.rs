@@ -1,0 +1,53 @@
+//! What a node from an image writes outside its volumes. That survives a restart, as in Docker, and
+//! no fault of the disk reaches it.
+
+use crate::cluster::sandbox::layout;
+use std::collections::BTreeMap;
+use std::fs;
+use std::os::unix::fs::MetadataExt;
+use std::path::{Path, PathBuf};
+
+/// Programs keep no data in these folders, nor in files with these endings.
+const SCRATCH_FOLDERS: [&str; 5] = ["/etc", "/run", "/var/cache", "/var/log", "/var/run"];
+const SCRATCH_ENDINGS: [&str; 4] = ["lock", "log", "pid", "pyc"];
+
+/// The size and the real date of each file that may be data, by its path in the image.
+#[derive(Default)]
+pub struct Written(BTreeMap<PathBuf, (u64, i64, i64)>);
+
+impl Written {
+    pub fn by(node: &str) -> Written {
+        let mut written = Written::default();
+        let upper = Path::new(&layout::outside(&layout::layer(node))).join(layout::UPPER);
+        written.add(&upper, Path::new("/"));
+        written
+    }
+
+    /// The first file that is new or has changed.
+    pub fn since(&self, earlier: &Written) -> Option<PathBuf> {
+        let mut files = self.0.iter();
+        files
+            .find(|(path, state)| earlier.0.get(*path) != Some(state))
+            .map(|(path, _)| path.clone())
+    }
+
+    fn add(&mut self, folder: &Path, in_image: &Path) {
+        for entry in fs::read_dir(folder).into_iter().flatten().flatten() {
+            let path = in_image.join(entry.file_name());
+            match entry.metadata() {
+                _ if is_scratch(&path) => {}
+                Ok(about) if about.is_dir() => self.add(&entry.path(), &path),
+                Ok(about) if about.is_file() && about.len() > 0 => {
+                    self.0.insert(path, (about.len(), about.mtime(), about.mtime_nsec()));
+                }
+                _ => {}
+            }
+        }
+    }
+}
+
+fn is_scratch(path: &Path) -> bool {
+    SCRATCH_FOLDERS.iter().any(|folder| path.starts_with(folder))
+        || path.iter().any(|part| part == ".cache" || part == "__pycache__")
+        || path.extension().is_some_and(|ending| SCRATCH_ENDINGS.iter().any(|it| ending == *it))
+}

@@ -1,0 +1,89 @@
+//! How aftermath's clients log in to a server from an image. The image sets its accounts up from its
+//! variables and its command, so they are read from the same places.
+
+use aftermath_core::cluster::Role;
+use aftermath_core::image::VolumeSource;
+use aftermath_core::servers::{Protocol, Server};
+use std::collections::BTreeMap;
+use std::path::Path;
+
+pub struct Settings<'a> {
+    pub role: &'a Role,
+    /// The scenario's `[vars]`, which the role's own replace.
+    pub vars: &'a BTreeMap<String, String>,
+    /// Reads a file that is named relative to the scenario.
+    pub read: &'a dyn Fn(&Path) -> Option<String>,
+}
+
+impl Settings<'_> {
+    /// Replaces the port and the login of a built-in recipe.
+    pub fn apply(&self, server: &mut Server) {
+        let first = |names: &[&str]| names.iter().find_map(|name| self.variable(name));
+        let mysql = |name: &str| first(&[&format!("MARIADB_{name}"), &format!("MYSQL_{name}")]);
+        let (user, password, database, port) = match server.protocol {
+            Some(Protocol::Postgres) => {
+                let user = first(&["POSTGRES_USER", "POSTGRESQL_USERNAME", "POSTGRESQL_USER"]);
+                let user = user.or(Some("postgres".to_string()));
+                let database = first(&["POSTGRES_DB", "POSTGRESQL_DATABASE"]).or(user.clone());
+                let password = first(&["POSTGRES_PASSWORD", "POSTGRESQL_PASSWORD"]);
+                (user, password, database, self.option("-p").or(first(&["PGPORT"])))
+            }
+            Some(Protocol::Mysql) => {
+                let (user, password) = match (mysql("ROOT_PASSWORD"), mysql("USER")) {
+                    (None, Some(user)) => (user, mysql("PASSWORD")),
+                    (password, _) => ("root".to_string(), password),
+                };
+                (Some(user), password, mysql("DATABASE"), self.option("--port"))
+            }
+            Some(Protocol::Redis) => {
+                // Bitnami's image reads this variable, and the official one does not.
+                let image = self.role.image.as_ref();
+                let reads_variable = image.is_some_and(|it| it.reference.contains("bitnami"));
+                let variable = first(&["REDIS_PASSWORD"]).filter(|_| reads_variable);
+                (None, self.option("--requirepass").or(variable), None, self.option("--port"))
+            }
+            Some(Protocol::Amqp) => {
+                let setting = |name, default: &str| first(&[name]).or(Some(default.to_string()));
+                let user = setting("RABBITMQ_DEFAULT_USER", "guest");
+                let password = setting("RABBITMQ_DEFAULT_PASS", "guest");
+                (user, password, setting("RABBITMQ_DEFAULT_VHOST", "/"), None)
+            }
+            Some(Protocol::Nats) => {
+                (self.option("--user"), self.option("--pass"), None, self.option("--port"))
+            }
+            _ => return,
+        };
+        server.user = user.unwrap_or_default();
+        server.password = password.unwrap_or_default();
+        server.database = database.unwrap_or_default();
+        server.port = port.and_then(|port| port.parse().ok()).unwrap_or(server.port);
+    }
+
+    /// The value of a variable, or the text of the file that `NAME_FILE` names.
+    fn variable(&self, name: &str) -> Option<String> {
+        let value = |name: &str| self.role.variables.get(name).or(self.vars.get(name));
+        if let Some(value) = value(name).filter(|value| !value.is_empty()) {
+            return Some(value.clone());
+        }
+        let file = Path::new(value(&format!("{name}_FILE"))?);
+        self.role.image.as_ref()?.volumes.iter().find_map(|volume| {
+            let VolumeSource::Bind(source) = &volume.source else { return None };
+            let below = file.strip_prefix(&volume.target).ok()?;
+            let path: std::path::PathBuf = Path::new(source).iter().chain(below).collect();
+            Some((self.read)(&path)?.trim_end_matches('\n').to_string())
+        })
+    }
+
+    /// The value of an option in the command, which may stand within a script and name a variable.
+    fn option(&self, name: &str) -> Option<String> {
+        let start = format!(" {}", self.role.start);
+        let (_, rest) = start.split_once(&format!(" {name}"))?;
+        let rest = rest.strip_prefix([' ', '='])?.trim_start();
+        let word = match rest.chars().next()? {
+            quote @ ('"' | '\'') => rest[1..].split(quote).next()?,
+            _ => rest.split(|next: char| next.is_whitespace() || "\"';".contains(next)).next()?,
+        };
+        let named = word.strip_prefix('$').map(|name| name.trim_matches(['{', '}']));
+        named.and_then(|name| self.variable(name)).or(Some(word.to_string()))
+    }
+}
