@@ -22,7 +22,7 @@ pub enum Encoding {
 pub struct ConfigFile {
     name: String,
     /// The text without its byte order mark.
-    text: String,
+    pub(crate) text: String,
     pub encoding: Encoding,
 }
 

@@ -1,4 +1,5 @@
-//! Turns the configuration of a stream engine into a scenario, for `aftermath init --from`.
+//! Turns the configuration of a stream engine into a scenario, for `aftermath init --from`. `compose`
+//! does the same for a Compose file, and shares only `encoding` with the rest.
 //!
 //! `encoding` reads a file, and `damage` warns of what saving or pasting has done to it.
 //! `yaml`, `properties`, `embedded`, `manifests`, `words` and `placeholders` read its syntax into
@@ -11,6 +12,7 @@
 mod account;
 mod application;
 mod choice;
+pub mod compose;
 mod damage;
 mod durations;
 mod embedded;

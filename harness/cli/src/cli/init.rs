@@ -3,7 +3,7 @@
 use super::args::InitArgs;
 use super::exit::Exit;
 use super::output::{UsageError, harmless, print_all, wrong};
-use aftermath_import::{ConfigFile, ENGINES, Engine, Translated, running_job};
+use aftermath_import::{ConfigFile, ENGINES, Engine, Translated, compose, running_job};
 use aftermath_runner::judge::record::path_word;
 use aftermath_tables::diagnostic::nearest;
 use std::fs::{self, File};
@@ -38,6 +38,9 @@ pub struct Templates {
     pub checkout: Option<&'static str>,
 }
 
+/// The template that can be made from a Compose file.
+const APPLICATION: &str = "app";
+
 const MANIFEST: &str = "Cargo.toml";
 
 /// The placeholder of each package that a template can depend on, and its folder in a checkout.
@@ -57,9 +60,36 @@ const OWN_WORKSPACE: &str = "
 pub fn init(args: &InitArgs, templates: &Templates) -> Result<Exit, UsageError> {
     let printed = match templates.engines().find(|it| args.template.as_deref() == Some(it.name)) {
         Some(engine) => write_translation(args, engine)?,
+        None if args.template.as_deref() == Some(APPLICATION) && args.from.is_some() => {
+            write_compose(args).map_err(|message| wrong(harmless(&message)))?
+        }
         None => write_template(args, templates).map_err(|message| wrong(harmless(&message)))?,
     };
     Ok(print_all(&harmless(&printed)))
+}
+
+fn write_compose(args: &InitArgs) -> Result<String, String> {
+    let flags = [
+        ("--source", args.source.is_some()),
+        ("--job", args.job.is_some()),
+        ("--save", args.save.is_some()),
+    ];
+    if let Some((flag, _)) = flags.iter().find(|(_, is_given)| *is_given) {
+        return Err(format!("{flag} does not apply to a Compose file; omit it"));
+    }
+    let out = args.out.clone().unwrap_or_default();
+    let imported = compose::import(args.from.as_deref().expect("it is given"), &out)?;
+    let name = format!("{}.toml", imported.name);
+    let files = [(out.join(&name), imported.scenario)];
+    reject_conflicts(&files, "app --from FILE")?;
+    create_all(&files)?;
+    Ok(format!(
+        "created {}\n\n{}\nWrite your input at the top of the scenario, where it says EDIT.\n{}  \
+         aftermath sweep {name}\n",
+        files[0].0.display(),
+        imported.account,
+        how_to_run(args)
+    ))
 }
 
 fn write_translation(args: &InitArgs, engine: &Engine) -> Result<String, UsageError> {
@@ -143,8 +173,8 @@ fn write_template(args: &InitArgs, templates: &Templates) -> Result<String, Stri
     let template = templates.find(args.template.as_deref())?;
     if args.from.is_some() {
         return Err(format!(
-            "the template `{}` reads no configuration; write `init flink --from FILE` or \
-             `init kafka-streams --from FILE`",
+            "the template `{}` reads no configuration; write `init app --from compose.yaml`, \
+             `init flink --from FILE` or `init kafka-streams --from FILE`",
             template.name
         ));
     }

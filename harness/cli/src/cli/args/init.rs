@@ -14,8 +14,8 @@ pub struct InitArgs {
     /// this program was built from
     #[arg(long, value_name = "PATH_OR_GIT_URL")]
     pub source: Option<String>,
-    /// Configuration file of the engine, for the templates flink and kafka-streams; for flink also
-    /// the URL of a JobManager, or a folder of its responses; default: the engine's defaults
+    /// For app, a Compose file or its resolved JSON; for flink and kafka-streams, a configuration
+    /// file; for flink also the URL of a JobManager, or a folder of its responses
     #[arg(long, value_name = "FILE_OR_URL")]
     pub from: Option<PathBuf>,
     /// Job to read, if the file or the cluster has several: its name, or the id of a running job
@@ -37,6 +37,7 @@ Examples:
   aftermath init
   aftermath init data --out orders
   aftermath init dataflow
+  aftermath init app --from compose.yaml
   aftermath init flink --from conf/config.yaml
   aftermath init kafka-streams --from streams.properties
   aftermath init service --out relay --source ../aftermath

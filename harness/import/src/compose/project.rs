@@ -1,0 +1,166 @@
+//! A Compose file as `docker compose config --format json` prints it. That command needs no engine,
+//! and resolves variables, `env_file`, `include`, `extends`, profiles and all short forms.
+
+use crate::encoding::ConfigFile;
+use aftermath_core::image::script_of_words;
+use serde::Deserialize;
+use serde_json::Value;
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+use std::process::{Command, Stdio};
+
+/// The plug-in of Docker, and the same program by itself.
+const COMMANDS: [&[&str]; 2] = [&["docker", "compose"], &["docker-compose"]];
+
+#[derive(Deserialize)]
+pub struct Project {
+    pub name: String,
+    pub services: BTreeMap<String, Service>,
+    #[serde(default)]
+    pub secrets: BTreeMap<String, Provided>,
+    #[serde(default)]
+    pub configs: BTreeMap<String, Provided>,
+    /// The real path of the folder that has the file.
+    #[serde(skip)]
+    pub folder: PathBuf,
+}
+
+#[derive(Deserialize, Default)]
+#[serde(default)]
+pub struct Service {
+    pub image: Option<String>,
+    pub build: Option<Value>,
+    pub entrypoint: Option<Vec<String>>,
+    pub command: Option<Vec<String>>,
+    /// A variable without a value is not set.
+    pub environment: BTreeMap<String, Option<String>>,
+    pub working_dir: Option<String>,
+    pub user: Option<String>,
+    pub healthcheck: Option<Healthcheck>,
+    pub depends_on: BTreeMap<String, Dependency>,
+    pub restart: Option<String>,
+    pub ports: Vec<Port>,
+    pub expose: Vec<Value>,
+    pub volumes: Vec<Mount>,
+    pub secrets: Vec<Mount>,
+    pub configs: Vec<Mount>,
+    pub hostname: Option<String>,
+    pub container_name: Option<String>,
+    pub links: Vec<String>,
+    pub networks: BTreeMap<String, Option<Network>>,
+    pub scale: Option<u32>,
+    pub deploy: BTreeMap<String, Value>,
+    /// All keys that mean nothing to a scenario.
+    #[serde(flatten)]
+    pub others: BTreeMap<String, Value>,
+}
+
+#[derive(Deserialize, Default)]
+#[serde(default)]
+pub struct Healthcheck {
+    pub test: Vec<String>,
+    pub disable: bool,
+    /// Its timing.
+    #[serde(flatten)]
+    pub others: BTreeMap<String, Value>,
+}
+
+#[derive(Deserialize)]
+pub struct Dependency {
+    pub condition: String,
+}
+
+#[derive(Deserialize)]
+pub struct Port {
+    pub target: u16,
+}
+
+/// An entry of `volumes`, `secrets` or `configs`.
+#[derive(Deserialize, Default)]
+#[serde(default)]
+pub struct Mount {
+    #[serde(rename = "type")]
+    pub kind: String,
+    pub source: String,
+    pub target: String,
+}
+
+#[derive(Deserialize, Default)]
+#[serde(default)]
+pub struct Network {
+    pub aliases: Vec<String>,
+}
+
+/// A secret or a config.
+#[derive(Deserialize)]
+pub struct Provided {
+    pub file: Option<String>,
+}
+
+impl Project {
+    pub fn read(file: &Path) -> Result<Project, String> {
+        let real = file.canonicalize().map_err(|error| format!("cannot read it: {error}"))?;
+        let is_json = file.extension().is_some_and(|ending| ending.eq_ignore_ascii_case("json"));
+        let json = if is_json {
+            ConfigFile::read(file).map_err(|error| error.message)?.text
+        } else {
+            resolve(file)?
+        };
+        let help =
+            "give --from the Compose file, or what `docker compose config --format json` prints";
+        let mut value: Value = serde_json::from_str(&json)
+            .map_err(|error| format!("it is not JSON ({error}); {help}"))?;
+        unescape(&mut value);
+        // Each service is read by itself first, so that an error names it.
+        for (name, service) in value["services"].as_object().into_iter().flatten() {
+            // The error of the parser would quote the value, which may be a secret.
+            Service::deserialize(service).map_err(|_| {
+                format!(
+                    "the service `{name}` is not in the form that Compose resolves it to; {help}"
+                )
+            })?;
+        }
+        let project = Project::deserialize(&value)
+            .map_err(|_| format!("it lacks the `name` or the `services` of a project; {help}"))?;
+        Ok(Project { folder: real.parent().unwrap_or(&real).to_path_buf(), ..project })
+    }
+}
+
+/// Compose writes each dollar sign as two.
+fn unescape(value: &mut Value) {
+    match value {
+        Value::String(text) => *text = text.replace("$$", "$"),
+        Value::Array(values) => values.iter_mut().for_each(unescape),
+        Value::Object(fields) => fields.values_mut().for_each(unescape),
+        _ => {}
+    }
+}
+
+fn resolve(file: &Path) -> Result<String, String> {
+    let run = |command: &[&str], arguments: &[&str]| {
+        let mut program = Command::new(command[0]);
+        program.args(&command[1..]).args(arguments).stdin(Stdio::null()).output().ok()
+    };
+    // Version 1 cannot print JSON.
+    let is_usable = |command: &&[&str]| {
+        let version = run(command, &["version", "--short"]);
+        version.is_some_and(|it| it.status.success() && !it.stdout.starts_with(b"1."))
+    };
+    let path = file.to_string_lossy();
+    let arguments = ["--file", &path, "config", "--format", "json"];
+    let Some(output) = COMMANDS.into_iter().find(is_usable).and_then(|it| run(it, &arguments))
+    else {
+        return Err(format!(
+            "reading it needs Docker Compose 2 or later, which is not installed\nRun this where it \
+             is, and give --from the result:\n  docker compose {} >compose.json",
+            script_of_words(&arguments.map(String::from))
+        ));
+    };
+    if !output.status.success() {
+        let errors = String::from_utf8_lossy(&output.stderr);
+        // Its warnings come first.
+        let why = errors.trim().lines().next_back().unwrap_or_default();
+        return Err(format!("`docker compose config` rejects it: {why}"));
+    }
+    Ok(String::from_utf8_lossy(&output.stdout).into_owned())
+}

@@ -1,0 +1,147 @@
+//! Writes the scenario, and the account that tells its reader how it was made.
+
+use super::kinds::Kind;
+use super::roles::Role;
+use std::collections::BTreeSet;
+use toml::Value;
+
+/// Most web frameworks listen here unless they are told otherwise.
+const USUAL_PORT: u16 = 8000;
+
+const WIDTH: usize = 80;
+
+pub fn scenario(roles: &[Role]) -> String {
+    let programs = || roles.iter().filter(|role| role.kind == Kind::Program);
+    let first = programs().find(|role| role.port.is_some()).or(programs().next());
+    let first = first.expect("a project without a program is rejected");
+    let url = format!("http://{}:{}/", first.name, first.port.unwrap_or(USUAL_PORT));
+    let mut text = format!(
+        "\
+# EDIT: replace this input by a request that makes your application do its work.
+# Without [outputs], aftermath watches all that the input changes.
+[inputs.requests]
+http = \"POST {url}\"
+
+# A run can reach no third party. Remove the marks to give one a stand-in.
+# [servers.payments]
+# use = \"http\"
+# hosts = [\"api.stripe.com\"]
+# idempotency_header = \"Idempotency-Key\"
+"
+    );
+    let (servers, nodes): (Vec<&Role>, Vec<&Role>) =
+        roles.iter().partition(|role| role.is_server());
+    for role in servers.into_iter().chain(nodes) {
+        text += &table(role);
+    }
+    text
+}
+
+fn table(role: &Role) -> String {
+    let text = |text: &Option<String>| text.clone().map(Value::from);
+    let list = |names: Vec<&String>| {
+        (!names.is_empty()).then(|| names.into_iter().cloned().collect::<Vec<_>>().into())
+    };
+    let hosts = ("hosts", list(role.hosts.iter().collect()));
+    let (heading, path, mut keys) = match role.kind {
+        Kind::MailCatcher => {
+            return format!(
+                "\n[servers.{}]\n{}",
+                role.name,
+                lines([("use", Some("smtp".into())), hosts])
+            );
+        }
+        Kind::Server(recipe) => {
+            let path = format!("servers.{}", role.name);
+            (format!("[{path}]"), path, vec![("use", Some(recipe.into()))])
+        }
+        Kind::Task | Kind::Program => {
+            let keys = vec![
+                ("role", Some(role.name.as_str().into())),
+                ("count", (role.count > 1).then(|| role.count.into())),
+                ("once", (role.kind == Kind::Task).then_some(true.into())),
+            ];
+            ("[[nodes]]".to_string(), "nodes".to_string(), keys)
+        }
+    };
+    keys.extend([
+        ("image", Some(role.image.as_str().into())),
+        ("entrypoint", text(&role.entrypoint)),
+        ("start", text(&role.start)),
+        ("ready", text(&role.ready)),
+        ("workdir", text(&role.workdir)),
+        ("uid", role.uid.map(Value::from)),
+        ("after", list(role.after.iter().collect())),
+        hosts,
+        ("volumes", list(role.mounts.volumes.iter().collect())),
+    ]);
+    let mut table = format!("\n{heading}\n{}", lines(keys));
+    if !role.vars.is_empty() {
+        let vars =
+            role.vars.iter().map(|(name, value)| (name.as_str(), Some(value.as_str().into())));
+        table += &format!("\n[{path}.vars]\n{}", lines(vars));
+    }
+    table
+}
+
+fn lines<'a>(keys: impl IntoIterator<Item = (&'a str, Option<Value>)>) -> String {
+    let present = keys.into_iter().filter_map(|(key, value)| Some((key.to_string(), value?)));
+    present.map(|entry| toml::Table::from_iter([entry]).to_string()).collect()
+}
+
+/// `replaced` has the names of the values that had secrets.
+pub fn account(roles: &[Role], replaced: &BTreeSet<String>) -> String {
+    let width = roles.iter().map(|role| role.service.len()).max().unwrap_or(0);
+    let row = |role: &Role, text: &str| wrapped(&format!("  {:width$}  ", role.service), text);
+    let mut text = "Services:\n".to_string();
+    for role in roles {
+        text += &row(role, &describe(role));
+    }
+    let ignoring = roles.iter().filter(|role| !role.ignored.is_empty());
+    let ignored: String = ignoring.map(|role| row(role, &role.ignored.join(", "))).collect();
+    if !ignored.is_empty() {
+        text += &format!("\nIgnored:\n{ignored}");
+    }
+    if !replaced.is_empty() {
+        let names = replaced.iter().map(String::as_str).collect::<Vec<_>>().join(", ");
+        text += "\nThe scenario has stand-ins for the secrets in:\n";
+        text += &wrapped("  ", &names);
+        text += "If an image or a mounted file has one of these passwords too, write it back.\n";
+    }
+    let shared: BTreeSet<&str> =
+        roles.iter().flat_map(|it| &it.mounts.shared).map(String::as_str).collect();
+    if !shared.is_empty() {
+        text += "\nThese volumes are shared, so a power loss takes nothing from them:\n";
+        text += &wrapped("  ", &shared.into_iter().collect::<Vec<_>>().join(", "));
+    }
+    text += "\naftermath neither pulls nor builds images. To get them:\n";
+    text += "  docker compose pull --ignore-buildable\n";
+    if roles.iter().any(|role| role.is_built) {
+        text += "  docker compose build\n";
+    }
+    text
+}
+
+fn describe(role: &Role) -> String {
+    let kind = match role.kind {
+        Kind::Server(recipe) => format!("the server `{recipe}`"),
+        Kind::MailCatcher => "replaced by the stand-in `smtp`".to_string(),
+        Kind::Task => "a task that runs once".to_string(),
+        Kind::Program => "a program under test".to_string(),
+    };
+    if role.name == role.service { kind } else { format!("{kind}, as the role `{}`", role.name) }
+}
+
+/// A text after a prefix, with further lines indented as far.
+fn wrapped(prefix: &str, text: &str) -> String {
+    let mut lines = vec![prefix.to_string()];
+    for word in text.split_inclusive(' ') {
+        let line = lines.last_mut().expect("there is one");
+        if line.len() > prefix.len() && line.len() + word.trim_end().len() > WIDTH {
+            lines.push(" ".repeat(prefix.len()) + word);
+        } else {
+            line.push_str(word);
+        }
+    }
+    lines.iter().map(|line| format!("{}\n", line.trim_end())).collect()
+}
