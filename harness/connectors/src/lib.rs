@@ -27,6 +27,7 @@ mod files;
 mod http;
 mod ids;
 mod inventory;
+mod login;
 mod net;
 mod pattern;
 mod redis;

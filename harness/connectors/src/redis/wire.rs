@@ -2,7 +2,7 @@
 
 use crate::connector::SendError;
 use crate::session::Connection;
-use crate::{net, rows};
+use crate::{login, net, rows};
 use aftermath_core::servers::Server;
 use std::io::{self, BufRead, ErrorKind, Write};
 
@@ -20,6 +20,9 @@ const TEMPORARY_ERRORS: &[&str] = &[
     "READONLY",
     "TRYAGAIN",
 ];
+
+/// How the errors for a wrong, a missing and a needless password start.
+const LOGIN_ERRORS: &[&str] = &["WRONGPASS ", "NOAUTH ", "ERR AUTH "];
 
 /// A command's name and its arguments.
 pub type Command = Vec<Vec<u8>>;
@@ -113,6 +116,9 @@ fn checked(reply: Reply) -> Result<Reply, SendError> {
             let code = text.split(' ').next().unwrap_or_default();
             if TEMPORARY_ERRORS.contains(&code) {
                 return Err(SendError::NotDelivered(text.clone()));
+            }
+            if LOGIN_ERRORS.iter().any(|start| text.starts_with(start)) {
+                return Err(SendError::Rejected(login::refused(text)));
             }
             return Err(SendError::Rejected(text.clone()));
         }

@@ -4,15 +4,18 @@
 //! |---|---|
 //! | `postgres`, `mysql`, `sqlite` | the connectors |
 //! | `postgres_wire`, `mysql_wire` | the protocols of the servers |
+//! | `postgres_login`, `mysql_login` | how a session starts, with each kind of password |
 //! | `postgres_dump` | makes the output of `pg_dump` into plain SQL |
 //! | `holdings` | the counts of rows that may be work |
 //! | `stores` | the list of all tables |
 
 mod holdings;
 pub mod mysql;
+mod mysql_login;
 mod mysql_wire;
 pub mod postgres;
 mod postgres_dump;
+mod postgres_login;
 mod postgres_wire;
 pub mod sqlite;
 mod stores;

@@ -2,7 +2,7 @@
 
 use super::holdings::{Dialect, holdings};
 use super::stores::stores;
-use super::{Database, Table, mysql_wire, quoted};
+use super::{Database, Table, mysql_login, mysql_wire, quoted};
 use crate::connector::{Connector, Context, SendError, Skips, cannot_show, cannot_take};
 use crate::session::Session;
 use aftermath_core::application::{Destination, Message, Row, Source, Store};
@@ -42,7 +42,7 @@ pub struct Mysql {
 
 impl Mysql {
     pub fn new(host: &str, server: &Server, context: &Context) -> Mysql {
-        Mysql { session: Session::new(host, server, context.timeout, mysql_wire::log_in) }
+        Mysql { session: Session::new(host, server, context.timeout, mysql_login::log_in) }
     }
 
     fn log_out(&mut self) {

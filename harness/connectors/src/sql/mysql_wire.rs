@@ -1,82 +1,34 @@
-//! The text protocol of MySQL and MariaDB, for a user without a password.
+//! The text protocol of MySQL and MariaDB.
 
 use super::{Table, blames_statement, left_open};
 use crate::connector::SendError;
 use crate::session::Connection;
-use crate::{net, rows};
-use aftermath_core::servers::Server;
+use crate::{login, net, rows};
 use std::io::{self, Read, Write};
 
 /// A packet of this length is continued by the next one.
 const PACKET_MAX: usize = 0xff_ffff;
 
 // The first byte of a packet from the server.
-const OK: u8 = 0x00;
-const MORE_AUTHENTICATION: u8 = 0x01;
+pub const OK: u8 = 0x00;
 const NULL: u8 = 0xfb;
-const END_OR_SWITCH: u8 = 0xfe;
+pub const END_OR_SWITCH: u8 = 0xfe;
 const ERROR: u8 = 0xff;
 
 // The first byte of a command.
 const QUIT: u8 = 0x01;
 const QUERY: u8 = 0x03;
 
-// The capabilities of the client.
-const LONG_PASSWORD: u32 = 1;
-const CONNECT_WITH_DB: u32 = 1 << 3;
-const PROTOCOL_41: u32 = 1 << 9;
-const TRANSACTIONS: u32 = 1 << 13;
-const SECURE_CONNECTION: u32 = 1 << 15;
-const MULTI_STATEMENTS: u32 = 1 << 16;
-const MULTI_RESULTS: u32 = 1 << 17;
-const PLUGIN_AUTH: u32 = 1 << 19;
-
 // The status of the server after a statement.
 const IN_TRANSACTION: u16 = 1;
 const MORE_RESULTS: u16 = 1 << 3;
-
-const UTF8MB4: u8 = 45;
 
 /// The errors that blame a statement although their SQLSTATE is the general one: a column without a
 /// default, a value of the wrong type, and a failed check.
 const BLAMING_CODES: &[u16] = &[1364, 1366, 3819];
 
-/// Starts a session on a new connection.
-pub fn log_in(connection: &mut Connection, server: &Server) -> Result<(), SendError> {
-    let Server { user, database, password, .. } = server;
-    if !password.is_empty() {
-        return Err(SendError::Rejected(format!(
-            "aftermath logs in to MySQL and MariaDB only without a password, and `{user}` has one: \
-             name a user without a password in the recipe"
-        )));
-    }
-    let greeting = read(connection)?;
-    let capabilities = LONG_PASSWORD
-        | CONNECT_WITH_DB
-        | PROTOCOL_41
-        | TRANSACTIONS
-        | SECURE_CONNECTION
-        | MULTI_STATEMENTS
-        | MULTI_RESULTS
-        | PLUGIN_AUTH;
-    let mut response = capabilities.to_le_bytes().to_vec();
-    response.extend((1u32 << 30).to_le_bytes());
-    response.push(UTF8MB4);
-    response.extend([0; 23]);
-    // Both default plugins take an empty response for an empty password.
-    response.extend(format!("{user}\0\0{database}\0mysql_native_password\0").bytes());
-    write(connection, greeting.sequence.wrapping_add(1), &response)?;
-    loop {
-        let packet = read(connection)?;
-        match packet.body.first() {
-            Some(&OK) => break,
-            Some(&END_OR_SWITCH) => write(connection, packet.sequence.wrapping_add(1), &[])?,
-            Some(&MORE_AUTHENTICATION) => {}
-            _ => return Err(malformed()),
-        }
-    }
-    execute(connection, "set names utf8mb4, autocommit = 1").map(drop)
-}
+/// The errors for a wrong user or password.
+const ACCESS_DENIED: &[u16] = &[1045, 1698];
 
 /// Ends a session, so that the server logs no aborted connection.
 pub fn log_out(mut connection: Connection) {
@@ -175,13 +127,13 @@ fn take_text(rest: &mut &[u8]) -> Option<String> {
     rest.split_off(..length).map(rows::text_of)
 }
 
-struct Packet {
-    sequence: u8,
-    body: Vec<u8>,
+pub struct Packet {
+    pub sequence: u8,
+    pub body: Vec<u8>,
 }
 
 /// Reads the next packet. One that reports an error becomes that error.
-fn read(connection: &mut Connection) -> Result<Packet, SendError> {
+pub fn read(connection: &mut Connection) -> Result<Packet, SendError> {
     let mut body = Vec::new();
     loop {
         let mut header = [0; 4];
@@ -201,7 +153,7 @@ fn read(connection: &mut Connection) -> Result<Packet, SendError> {
     }
 }
 
-fn write(connection: &mut Connection, mut sequence: u8, mut body: &[u8]) -> io::Result<()> {
+pub fn write(connection: &mut Connection, mut sequence: u8, mut body: &[u8]) -> io::Result<()> {
     loop {
         let (part, rest) = body.split_at(body.len().min(PACKET_MAX));
         let [low, middle, high, _] = (part.len() as u32).to_le_bytes();
@@ -219,13 +171,15 @@ fn server_error(code: u16, description: &[u8]) -> SendError {
     let with_sqlstate = description.strip_prefix(b"#").and_then(|rest| rest.split_at_checked(5));
     let (sqlstate, message) = with_sqlstate.unwrap_or((b"", description));
     let text = format!("{} (error {code})", rows::text_of(message));
-    if blames_statement(&rows::text_of(sqlstate)) || BLAMING_CODES.contains(&code) {
+    if ACCESS_DENIED.contains(&code) {
+        SendError::Rejected(login::refused(text))
+    } else if blames_statement(&rows::text_of(sqlstate)) || BLAMING_CODES.contains(&code) {
         SendError::Rejected(text)
     } else {
         SendError::Unknown(text)
     }
 }
 
-fn malformed() -> SendError {
+pub fn malformed() -> SendError {
     net::malformed("MySQL's protocol").into()
 }

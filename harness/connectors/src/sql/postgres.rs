@@ -2,7 +2,7 @@
 
 use super::holdings::{Dialect, holdings};
 use super::stores::stores;
-use super::{Database, Table, postgres_dump, postgres_wire};
+use super::{Database, Table, postgres_dump, postgres_login, postgres_wire};
 use crate::connector::{Connector, Context, SendError, Skips, cannot_show, cannot_take};
 use crate::session::Session;
 use aftermath_core::application::{Destination, Message, Row, Source, Store};
@@ -37,7 +37,7 @@ pub struct Postgres {
 
 impl Postgres {
     pub fn new(host: &str, server: &Server, context: &Context) -> Postgres {
-        Postgres { session: Session::new(host, server, context.timeout, postgres_wire::log_in) }
+        Postgres { session: Session::new(host, server, context.timeout, postgres_login::log_in) }
     }
 }
 

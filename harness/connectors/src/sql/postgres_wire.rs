@@ -4,38 +4,9 @@ use super::{Table, blames_statement, left_open};
 use crate::connector::SendError;
 use crate::session::Connection;
 use crate::{net, rows};
-use aftermath_core::servers::Server;
 use std::io::{self, Read, Write};
 
-const PROTOCOL: &str = "PostgreSQL's protocol";
-const VERSION_3: u32 = 3 << 16;
-const AUTHENTICATED: &[u8] = &[0, 0, 0, 0];
-const WANTS_CLEARTEXT_PASSWORD: &[u8] = &[0, 0, 0, 3];
-
-/// Starts a session on a new connection.
-pub fn log_in(connection: &mut Connection, server: &Server) -> Result<(), SendError> {
-    let Server { user, database, password, .. } = server;
-    let parameters = format!(
-        "user\0{user}\0database\0{database}\0client_encoding\0UTF8\0application_name\0aftermath\0\0"
-    );
-    write(connection, b"", &[&VERSION_3.to_be_bytes(), parameters.as_bytes()].concat())?;
-    loop {
-        match read(connection)? {
-            (b'R', method) if method == WANTS_CLEARTEXT_PASSWORD => {
-                write(connection, b"p", format!("{password}\0").as_bytes())?;
-            }
-            (b'R', method) if method != AUTHENTICATED => {
-                return Err(SendError::Rejected(format!(
-                    "PostgreSQL asks `{user}` for a kind of authentication that aftermath lacks: \
-                     use `trust` or `password` in pg_hba.conf"
-                )));
-            }
-            (b'E', fields) => return Err(server_error(&fields, "")),
-            (b'Z', _) => return Ok(()),
-            _ => {}
-        }
-    }
-}
+pub const PROTOCOL: &str = "PostgreSQL's protocol";
 
 /// Runs statements, and returns the results of those that are queries.
 pub fn execute(connection: &mut Connection, statements: &str) -> Result<Vec<Table>, SendError> {
@@ -66,13 +37,13 @@ pub fn execute(connection: &mut Connection, statements: &str) -> Result<Vec<Tabl
     }
 }
 
-fn write(connection: &mut Connection, tag: &[u8], body: &[u8]) -> io::Result<()> {
+pub fn write(connection: &mut Connection, tag: &[u8], body: &[u8]) -> io::Result<()> {
     let length = u32::try_from(body.len() + 4).map_err(io::Error::other)?;
     connection.get_mut().write_all(&[tag, &length.to_be_bytes(), body].concat())
 }
 
 /// The tag and the body of the next message.
-fn read(connection: &mut Connection) -> io::Result<(u8, Vec<u8>)> {
+pub fn read(connection: &mut Connection) -> io::Result<(u8, Vec<u8>)> {
     let mut header = [0; 5];
     connection.read_exact(&mut header)?;
     let [tag, length @ ..] = header;
@@ -110,7 +81,7 @@ fn cells(record: &[u8]) -> Option<Vec<Option<String>>> {
 }
 
 /// The server's message with its detail and hint, and the line if the statements have several.
-fn server_error(fields: &[u8], statements: &str) -> SendError {
+pub fn server_error(fields: &[u8], statements: &str) -> SendError {
     let mut text = error_field(fields, b'M').unwrap_or_default();
     if let Some(position) = error_field(fields, b'P').and_then(|text| text.parse().ok())
         && statements.trim().contains('\n')
@@ -128,7 +99,7 @@ fn server_error(fields: &[u8], statements: &str) -> SendError {
     }
 }
 
-fn error_field(fields: &[u8], tag: u8) -> Option<String> {
+pub fn error_field(fields: &[u8], tag: u8) -> Option<String> {
     let mut fields = fields.split(|byte| *byte == 0);
     fields.find_map(|field| field.strip_prefix(&[tag])).map(rows::text_of)
 }

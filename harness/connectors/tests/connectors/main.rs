@@ -6,6 +6,7 @@ mod brokers;
 mod commands;
 mod files;
 mod http;
+mod logins;
 mod sqlite;
 mod stand_in;
 mod support;

@@ -1,10 +1,12 @@
 //! Temporary folders, inputs and outputs, and short ways to write rows and counts.
 
-use aftermath_connectors::{Connector, Context, for_input, for_output};
+use aftermath_connectors::{Connector, Context, for_input, for_output, to_server};
 use aftermath_core::application::cells::FILE;
 use aftermath_core::application::{Destination, Input, Message, Output, Row, Source};
+use aftermath_core::servers::Server;
 use std::collections::BTreeMap;
 use std::fs;
+use std::net::{TcpListener, TcpStream};
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::{Duration, Instant};
@@ -66,6 +68,20 @@ impl Drop for Folder {
         fs::remove_dir_all(&self.path).unwrap();
     }
 }
+
+/// A connector to a server that runs a script for its first connection.
+pub fn scripted(
+    mut server: Server,
+    script: impl FnOnce(TcpStream) + Send + 'static,
+) -> Box<dyn Connector> {
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+    server.port = listener.local_addr().unwrap().port();
+    std::thread::spawn(move || script(listener.accept().unwrap().0));
+    to_server("127.0.0.1", &server, &Folder::new().context())
+}
+
+/// What the error for a refused login tells the user to do.
+pub const LOGIN_ADVICE: &str = "Set `user` and `password`";
 
 pub fn message(body: &str) -> Message {
     Message { body: body.to_string(), ..Message::default() }

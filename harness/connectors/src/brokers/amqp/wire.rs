@@ -1,6 +1,7 @@
 //! The frames of AMQP 0-9-1, and the handshake that opens a connection with one channel.
 
 use crate::brokers::binary::{Decoder, Encoder, malformed};
+use crate::login;
 use aftermath_core::servers::Server;
 use std::io::{self, BufReader, ErrorKind, Read, Write};
 use std::net::TcpStream;
@@ -64,7 +65,7 @@ impl Connection {
         login.bytes(properties.written()).short_string("PLAIN").bytes(credentials.as_bytes());
         connection.send(0, CONNECTION_START_OK, login.short_string("en_US"))?;
 
-        let limits = connection.expect(CONNECTION_TUNE)?;
+        let limits = connection.expect(CONNECTION_TUNE).map_err(with_login_advice)?;
         let mut limits = Decoder::new(&limits);
         let _channels = limits.i16()?;
         let frame_size = match limits.i32()? {
@@ -164,6 +165,14 @@ impl Connection {
         }
         Ok(payload)
     }
+}
+
+/// Adds what to change, if the broker has refused the user or the password.
+fn with_login_advice(error: io::Error) -> io::Error {
+    if error.to_string().contains("ACCESS_REFUSED") {
+        return io::Error::new(error.kind(), login::refused(error));
+    }
+    error
 }
 
 /// The `-ok` of each method that this client calls has the next id.

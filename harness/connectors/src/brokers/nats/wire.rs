@@ -1,6 +1,7 @@
 //! Requests and replies in the text protocol of NATS.
 
 use crate::brokers::binary::malformed;
+use crate::login;
 use aftermath_core::servers::Server;
 use serde::Deserialize;
 use serde_json::json;
@@ -33,6 +34,8 @@ impl Connection {
         if !server.user.is_empty() {
             options["user"] = json!(server.user);
             options["pass"] = json!(server.password);
+        } else if !server.password.is_empty() {
+            options["auth_token"] = json!(server.password);
         }
         let inbox = format!("_INBOX.aftermath.{}", greeting.client_id);
         stream
@@ -85,7 +88,10 @@ impl Connection {
                 ["PING"] => self.stream.get_mut().write_all(b"PONG\r\n")?,
                 ["INFO", ..] => {}
                 ["-ERR", ..] => {
-                    let text = format!("NATS answered {line}");
+                    let mut text = format!("NATS answered {line}");
+                    if line.contains("Authorization Violation") {
+                        text = login::refused(text);
+                    }
                     return Err(io::Error::new(ErrorKind::ConnectionAborted, text));
                 }
                 _ => return Err(malformed()),

@@ -6,7 +6,7 @@ mod postgres;
 mod redis;
 mod sql;
 
-use crate::support::{Folder, await_that};
+use crate::support::{Folder, LOGIN_ADVICE, assert_has, await_that};
 use aftermath_connectors::{Connector, to_server};
 use aftermath_core::servers::{Protocol, Server};
 use rustix::process::{Pid, Signal, geteuid, kill_process};
@@ -90,6 +90,19 @@ impl Running {
         let mut server = self.server.clone();
         change(&mut server);
         to_server("127.0.0.1", &server, &self.folder.context())
+    }
+
+    fn log_in(&self, user: &str, password: &str) -> Result<(), String> {
+        let mut connector = self.connect(|server| {
+            server.user = user.to_string();
+            server.password = password.to_string();
+        });
+        connector.ping().map_err(|error| error.to_string())
+    }
+
+    #[track_caller]
+    fn assert_refuses(&self, user: &str, password: &str) {
+        assert_has(self.log_in(user, password).unwrap_err(), LOGIN_ADVICE);
     }
 
     fn set_up(&self, schema: &str) -> std::io::Result<()> {

@@ -2,7 +2,7 @@
 
 use super::Running;
 use super::sql::{check_holdings, check_inputs_and_outputs, select, send};
-use crate::support::await_that;
+use crate::support::{assert_has, await_that};
 use aftermath_connectors::Skips;
 use aftermath_connectors::to_server;
 use aftermath_core::servers::Protocol;
@@ -20,7 +20,23 @@ fn check(name: &str) -> Running {
 #[test]
 #[ignore = "needs MySQL"]
 fn mysql() {
-    check("mysql");
+    let mut running = check("mysql");
+    for plugin in ["caching_sha2_password", "sha256_password"] {
+        check_password(&running, plugin, &format!("with {plugin} by 'secret'"));
+    }
+    let long = "p".repeat(214);
+    running.set_up(&format!("create user wordy identified by '{long}'")).unwrap();
+    assert_has(running.log_in("wordy", &long).unwrap_err(), "at most 213 bytes");
+
+    // A restart empties the cache of passwords. MySQL 9 has no native plugin to turn on.
+    running.settings.push_str("\nloose_mysql_native_password=ON");
+    running.restart();
+    assert_eq!(running.log_in("caching_sha2_password", "secret"), Ok(()));
+    let query = "select count(*) n from information_schema.plugins
+        where plugin_name = 'mysql_native_password'";
+    if select(&mut *running.connect(|_| {}), query) == "n=1" {
+        check_password(&running, "native", "with mysql_native_password by 'secret'");
+    }
 }
 
 #[test]
@@ -31,6 +47,29 @@ fn mariadb() {
     let connector = &mut *running.connect(|_| {});
     connector.skip_sequences(&mut Skips::default()).unwrap();
     assert_eq!(select(connector, "select nextval(numbers) n"), "n=1002");
+
+    check_password(&running, "native", "by 'secret'");
+    // The first plugin fails, and the server asks the client to switch to the second.
+    let either = "via unix_socket or mysql_native_password using password('secret')";
+    check_password(&running, "either", either);
+    let schema = "install soname 'auth_ed25519';
+        create user signer identified via ed25519 using password('secret')";
+    running.set_up(schema).unwrap();
+    assert_has(running.log_in("signer", "secret").unwrap_err(), "`client_ed25519`, which");
+}
+
+/// `identified` is the end of the statement that gives this user the password `secret`.
+fn check_password(running: &Running, user: &str, identified: &str) {
+    let schema =
+        format!("create user {user} identified {identified}; grant all on app.* to {user}");
+    running.set_up(&schema).unwrap();
+    // In the second round, MySQL has the password in its cache.
+    for _ in 0..2 {
+        running.assert_refuses(user, "wrong");
+        running.assert_refuses(user, "");
+        assert_eq!(running.log_in(user, "secret"), Ok(()), "{user}");
+    }
+    running.assert_refuses("nobody", "secret");
 }
 
 fn check_auto_increments(running: &Running) {

@@ -65,22 +65,28 @@ fn check_sequences(running: &Running) {
 }
 
 fn check_passwords(running: &mut Running) {
-    running
-        .set_up("create user plain password 'secret'; create user hashed password 'secret'")
-        .unwrap();
-    let rules =
-        "host all plain all password\nhost all hashed all scram-sha-256\nhost all all all trust\n";
+    let unusual = ["I\u{ad}X\u{a0}\u{2168} e\u{301}", "\u{2168}\u{1f600}"];
+    let users = format!(
+        "create user plain password 'secret'; create user scram password 'secret';
+        create user mapped password '{}'; create user unmapped password '{}';
+        set password_encryption = md5; create user old password 'secret'",
+        unusual[0], unusual[1]
+    );
+    running.set_up(&users).unwrap();
+    let rules = "host all postgres all trust
+        host all plain all password
+        host all old all md5
+        host all kerberos all gss
+        host all all all scram-sha-256\n";
     running.folder.write("data/pg_hba.conf", rules);
     running.restart();
-    assert_eq!(log_in(running, "plain", "secret"), Ok(()));
-    assert_has(log_in(running, "plain", "wrong").unwrap_err(), "password authentication failed");
-    assert_has(log_in(running, "hashed", "secret").unwrap_err(), "use `trust` or `password`");
-}
-
-fn log_in(running: &Running, user: &str, password: &str) -> Result<(), String> {
-    let mut connector = running.connect(|server| {
-        server.user = user.to_string();
-        server.password = password.to_string();
-    });
-    connector.ping().map_err(|error| error.to_string())
+    for user in ["plain", "old", "scram"] {
+        assert_eq!(running.log_in(user, "secret"), Ok(()), "{user}");
+        running.assert_refuses(user, "wrong");
+        running.assert_refuses(user, "");
+    }
+    running.assert_refuses("nobody", "secret");
+    assert_eq!(running.log_in("mapped", unusual[0]), Ok(()));
+    assert_eq!(running.log_in("unmapped", unusual[1]), Ok(()));
+    assert_has(running.log_in("kerberos", "secret").unwrap_err(), "use `scram-sha-256`");
 }

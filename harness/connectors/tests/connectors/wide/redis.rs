@@ -12,6 +12,8 @@ fn check(name: &str) {
     check_keys(&mut running);
     check_quoting(&running);
     check_holdings(&running);
+    check_stores(&running);
+    check_passwords(&running);
 }
 
 #[test]
@@ -114,4 +116,24 @@ fn check_holdings(running: &Running) {
     let counted = counting.holdings(&[]).unwrap();
     assert_eq!(phrases(&counted.backlog), ["7 items counted by `LLEN jobs GET counter`"]);
     assert!(counted.contents.is_empty());
+}
+
+/// Lists the keys that `check_holdings` has left, and one of each other type.
+fn check_stores(running: &Running) {
+    running.set_up("SADD tags a\nZADD scores 1 a").unwrap();
+    let stores = running.connect(|_| {}).stores().unwrap();
+    let mut names: Vec<&str> = stores.iter().map(|store| store.name.as_str()).collect();
+    names.sort_unstable();
+    assert_eq!(names, ["counter", "job:*", "jobs", "log", "orders", "results", "scores", "tags"]);
+}
+
+fn check_passwords(running: &Running) {
+    running.assert_refuses("", "needless");
+    running.set_up("ACL SETUSER ann on >hers ~* +@all\nCONFIG SET requirepass secret").unwrap();
+    for (user, password) in [("", "secret"), ("default", "secret"), ("ann", "hers")] {
+        assert_eq!(running.log_in(user, password), Ok(()), "{user}");
+    }
+    for (user, password) in [("", ""), ("", "hers"), ("ann", "secret")] {
+        running.assert_refuses(user, password);
+    }
 }

@@ -2,6 +2,7 @@
 
 use super::{Broker, ProcessGroup, Python, eventually, expect_backlog, rows};
 use crate::brokers::{connect, message};
+use crate::support::{LOGIN_ADVICE, assert_has};
 use aftermath_connectors::{Connector, SendError};
 use aftermath_core::application::{Channel, Destination, Message, Source};
 use aftermath_core::servers::{Protocol, Server};
@@ -88,5 +89,6 @@ fn explains_what_it_cannot_do(server: &Server, python: &mut Python) {
     python.run("channel.basic_consume('orders', print)");
     assert!(rows(amqp, &queue("orders")).contains("has a consumer"));
     let error = connect(&Server { password: "wrong".into(), ..server.clone() }).ping().unwrap_err();
-    assert!(error.to_string().contains("ACCESS_REFUSED"), "{error}");
+    assert_has(&error, "ACCESS_REFUSED");
+    assert_has(&error, LOGIN_ADVICE);
 }

@@ -2,6 +2,7 @@
 
 use super::{Broker, Python, eventually, expect_backlog, rows};
 use crate::brokers::{connect, message};
+use crate::support::{LOGIN_ADVICE, assert_has};
 use aftermath_connectors::{Connector, SendError};
 use aftermath_core::application::{Channel, Destination, Source};
 use aftermath_core::servers::{Protocol, Server};
@@ -27,9 +28,26 @@ fn send(nats: &mut dyn Connector, subject: &str, id: &str, body: &str) -> Result
     nats.send(&Destination::Channel(Channel::Stream(subject.to_string())), &message(id, body))
 }
 
+/// All brokers of one recipe have the same folder, so this is no test of its own.
+fn check_logins() {
+    for (user, login) in [("ann", "{user: ann, password: secret}"), ("", "{token: secret}")] {
+        let mut broker = Broker::new("nats", Protocol::Nats, &[]);
+        let settings = toml::Table::from_iter([("authorization".to_string(), login.into())]);
+        broker.recipe.insert("settings".to_string(), settings.into());
+        broker.server.user = user.to_string();
+        broker.server.password = "secret".to_string();
+        broker.restart();
+        for password in ["wrong", ""] {
+            let server = Server { password: password.to_string(), ..broker.server.clone() };
+            assert_has(connect(&server).ping().unwrap_err(), LOGIN_ADVICE);
+        }
+    }
+}
+
 #[test]
 #[ignore = "needs NATS"]
 fn nats_takes_inputs_and_shows_streams_and_their_backlog() {
+    check_logins();
     let mut broker = Broker::new("nats", Protocol::Nats, &[("orders", 1)]);
     broker.restart();
     let nats = &mut *connect(&broker.server);
