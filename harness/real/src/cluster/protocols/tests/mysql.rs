@@ -44,6 +44,22 @@ fn select() -> Call {
 }
 
 #[test]
+fn a_login_with_the_servers_public_key_is_all_one_name() {
+    // The encrypted password is random, and so may look like a command.
+    check(&[
+        server(packets(&[GREETING]), message("greeting")),
+        client(packets(&[&PLAIN.to_le_bytes()]), message("connect")),
+        server(packets(&[b"\x01\x04"]), reply("connect", Data)),
+        client(packets(&[b"\x02"]), message("connect")),
+        server(packets(&[b"\x01-----BEGIN PUBLIC KEY-----\n"]), reply("connect", Data)),
+        client(packets(&[b"\x03DELETE FROM noise"]), message("connect")),
+        server(packets(&[OK]), reply("connect", Data)),
+        select(),
+        server(packets(&[b"\x01", COLUMN, EOF, EOF]), reply("SELECT jobs", Empty)),
+    ]);
+}
+
+#[test]
 fn a_result_set_ends_with_its_second_eof() {
     check_after_login(
         PLAIN,

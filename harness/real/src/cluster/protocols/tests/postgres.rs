@@ -38,6 +38,27 @@ fn a_login_follows_refused_encryption() {
 }
 
 #[test]
+fn no_nonce_salt_or_hash_of_a_login_gets_into_a_name() {
+    let connected = || reply("connect", Data);
+    check(&[
+        client(STARTUP, message("connect")),
+        server(messages("R\0\0\0\x0aSCRAM-SHA-256\0\0"), connected()),
+        client(messages("pSCRAM-SHA-256\0\0\0\0\x0bn,,n=,r=abc"), message("connect")),
+        server(messages("R\0\0\0\x0br=abcdef,s=c2FsdA==,i=4096"), connected()),
+        client(messages("pc=biws,r=abcdef,p=cHJvb2Y="), message("connect")),
+        server(messages("R\0\0\0\x0cv=c2ln|R\0\0\0\0|ZI"), connected()),
+        client(messages("QBEGIN\0"), message("BEGIN")),
+        server(messages("CBEGIN\0|ZT"), reply("BEGIN", Data)),
+    ]);
+    check(&[
+        client(STARTUP, message("connect")),
+        server(messages("R\0\0\0\x05salt"), connected()),
+        client(messages("pmd50123456789abcdef\0"), message("connect")),
+        server(messages("R\0\0\0\0|ZI"), connected()),
+    ]);
+}
+
+#[test]
 fn nothing_is_named_after_accepted_encryption() {
     check(&[
         client(SSL_REQUEST, message("connect")),
