@@ -115,11 +115,19 @@ impl Census<'_> {
         let unacknowledged = group.field("pending").count().unwrap_or(0);
         add(backlog, format!("unacknowledged entries of {owner}"), unacknowledged);
         // The field `lag` is missing or wrong after entries have been deleted, so they are counted.
-        let after_last = [b"(", group.field("last-delivered-id").bytes()].concat();
-        let undelivered = call(connection, command(&[b"XRANGE", stream, &after_last, b"+"]))?;
-        add(backlog, format!("undelivered entries of {owner}"), undelivered.items().len() as u64);
+        let undelivered =
+            count_after(connection, stream, group.field("last-delivered-id").bytes())?;
+        add(backlog, format!("undelivered entries of {owner}"), undelivered);
         Ok(())
     }
+}
+
+/// The number of a stream's entries after an id. Before 6.2, Redis has no range that leaves out its
+/// start, so the entry with that id is left out here. It may also have been deleted.
+fn count_after(connection: &mut Connection, stream: &[u8], id: &[u8]) -> Result<u64, SendError> {
+    let entries = call(connection, command(&[b"XRANGE", stream, id, b"+"]))?;
+    let ids = entries.items().iter().filter_map(|entry| entry.items().first());
+    Ok(ids.filter(|other| other.bytes() != id).count() as u64)
 }
 
 fn add(counts: &mut BTreeMap<String, u64>, phrase: String, count: u64) {

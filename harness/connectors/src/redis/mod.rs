@@ -1,4 +1,6 @@
 //! The connector of Redis and Valkey, for streams, lists and other keys.
+//!
+//! It sends only commands and options that Redis 6.0 has, which is the version of Ubuntu 22.04.
 
 mod holdings;
 mod keys;

@@ -7,6 +7,7 @@ mod commands;
 mod files;
 mod http;
 mod logins;
+mod old_redis;
 mod sqlite;
 mod stand_in;
 mod support;
