@@ -10,7 +10,7 @@ use aftermath_systems::kinds::{self, OperatorKind};
 use aftermath_systems::strategies::{ALL, DEFAULT};
 use aftermath_systems::strategy::StrategyEntry;
 use std::fmt;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 /// A build for services alone has no built-in strategies.
@@ -49,10 +49,15 @@ pub struct Registry {
     services: Vec<ServiceEntry>,
     engines: Vec<EngineEntry>,
     clusters: Option<ClusterBackend>,
+    machine_check: Option<MachineCheck>,
 }
 
 /// Makes the backend that runs a cluster.
 pub type ClusterBackend = fn(ClusterSpec) -> Arc<dyn Hosts>;
+
+/// Tries whether this machine can sweep the clusters of a folder. It returns what it has found, or
+/// as an error all that is missing, with the remedies.
+pub type MachineCheck = fn(&Path) -> Result<String, String>;
 
 /// An engine that scenarios can name: a message queue, as real processes or simulated.
 #[derive(Clone, Copy, Debug)]
@@ -116,6 +121,7 @@ impl Registry {
             services: Vec::new(),
             engines: Vec::new(),
             clusters: None,
+            machine_check: None,
         }
     }
 
@@ -183,6 +189,17 @@ impl Registry {
     /// The backend for scenarios with `[[nodes]]`, if this program has one.
     pub fn clusters(&self) -> Option<ClusterBackend> {
         self.clusters
+    }
+
+    /// Adds the check of what the backend for clusters needs of this machine.
+    #[must_use]
+    pub fn with_machine_check(self, check: MachineCheck) -> Registry {
+        Registry { machine_check: Some(check), ..self }
+    }
+
+    /// The check of this machine, if this program has one.
+    pub fn machine_check(&self) -> Option<MachineCheck> {
+        self.machine_check
     }
 
     /// Sets the command that starts this program, `aftermath` by default. Reports print it in front

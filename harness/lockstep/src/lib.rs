@@ -77,6 +77,7 @@ mod world;
 mod writes;
 
 pub use accounts::Metering;
+pub use aftermath_interpose::trace::step::refused_calls;
 pub use aftermath_service::network::{Network, Unsent};
 pub use delay::{Delay, StallOrder};
 pub use supervisor::{Answer, Ending, Event, Extent, Host, HostProcess, Reaction, Supervisor};

@@ -5,6 +5,7 @@ use crate::cluster::agent;
 use crate::cluster::builtin::{client, server};
 use crate::cluster::controller::{self, fence};
 use crate::cluster::host::protocol;
+use crate::cluster::machine::{folder, tracing};
 use crate::cluster::sandbox::{self, exchange};
 use crate::images::byte_code;
 use crate::os::{guard, process};
@@ -24,6 +25,8 @@ pub fn run_part() {
         Some(pair::PART) => pair::main(arguments),
         Some(tracer::PART) => tracer::main(arguments),
         Some(byte_code::PART) => byte_code::main(arguments),
+        Some(tracing::PART) => tracing::main(arguments),
+        Some(folder::PART) => folder::main(arguments),
         Some(sandbox::PART) => sandbox::main(),
         Some(exchange::CONTROLLER) => controller::main(),
         Some(controller::SIMULATED) => controller::simulated(),

@@ -49,5 +49,6 @@ use queues::engines;
 pub fn with_engines(registry: Registry) -> Registry {
     dispatch::run_part();
     let registry = registry.with_clusters(cluster::backend);
+    let registry = registry.with_machine_check(cluster::machine::check_for_sweep);
     engines::ALL.iter().fold(registry, |registry, entry| registry.with_engine(*entry))
 }

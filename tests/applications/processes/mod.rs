@@ -12,9 +12,11 @@
 //! | `unwatched` | outputs that miss data, and discovered ones |
 //! | `recipe` | the cache of a recipe's data |
 //! | `mistakes` | the errors for an application that cannot be judged |
+//! | `machine` | the errors on a machine that cannot sweep |
 //! | `orders` | the four designs of `scenarios/applications/orders` |
 
 mod consumer;
+mod machine;
 mod mistakes;
 mod orders;
 mod polls;

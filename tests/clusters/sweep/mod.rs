@@ -121,7 +121,7 @@ fn options_that_do_not_fit_are_rejected_before_any_run() {
         (WORKER, ["--pause", "0s"], "--pause must be above 0"),
         ("scenarios/sweep.toml", ["--role", "count"], "--role is for clusters"),
         ("scenarios/sweep.toml", ["--faults", "lost-reply"], "lost-reply is for clusters"),
-        ("scenarios/clusters/embedded.toml", ["--jobs", "1"], "add `--deterministic`"),
+        ("scenarios/clusters/embedded.toml", ["--jobs", "1"], "does not see their steps"),
     ] {
         sweep(file, &out, &options).exits(2).complains(expected);
     }

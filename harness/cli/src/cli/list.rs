@@ -1,4 +1,5 @@
-//! `aftermath list`: everything that can be named in a scenario, from the lists themselves.
+//! `aftermath list`: everything that can be named in a scenario, from the lists themselves, and
+//! what this machine lacks.
 
 use super::args::{ListArgs, What};
 use super::exit::Exit;
@@ -18,6 +19,7 @@ use aftermath_systems::strategies::StrategyEntry;
 use aftermath_systems::{pipelines, planted_bugs};
 use clap::ValueEnum;
 use std::io::IsTerminal;
+use std::path::Path;
 
 /// Prints the lists.
 pub fn list(args: &ListArgs, registry: &Registry) -> Result<Exit, UsageError> {
@@ -38,8 +40,23 @@ pub fn list(args: &ListArgs, registry: &Registry) -> Result<Exit, UsageError> {
         })?;
         return Ok(print_all(&found));
     }
+    if args.what == Some(What::Machine) {
+        return Ok(print_all(&machine(registry)?));
+    }
     let text = text(args.what, std::io::stdout().is_terminal(), registry);
     Ok(print_all(&format!("{}\n", text.trim_end())))
+}
+
+/// Checks this machine for a sweep in the working directory. What it lacks is an error, so that a
+/// script can ask.
+fn machine(registry: &Registry) -> Result<String, UsageError> {
+    let Some(check) = registry.machine_check() else {
+        return Err(wrong(
+            "this program cannot run applications or clusters; they need Linux, and a build with \
+             the default features",
+        ));
+    };
+    check(Path::new(".")).map_err(wrong)
 }
 
 /// The list that was asked for. Without a choice, a person at a terminal gets the index, because all
@@ -110,6 +127,8 @@ fn listed(what: What, registry: &Registry) -> String {
             let lines = keys.iter().map(KeyHelp::to_string);
             section("Keys of a scenario: N is a number, NAME a name", lines.collect())
         }
+        // It starts processes and can fail, so it is no part of `all`.
+        What::Machine => String::new(),
         What::All => {
             let lists = What::value_variants().iter().filter(|list| **list != What::All);
             lists.map(|list| listed(*list, registry)).collect()

@@ -12,7 +12,7 @@ use aftermath_scenario as scenario;
 use aftermath_scenario::config::{AnyCase, InputConfig, Scenario};
 use aftermath_tables::diagnostic::nearest;
 use std::collections::BTreeSet;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 impl Command {
     /// The values of `--strategy`.
@@ -190,12 +190,24 @@ impl CasePattern {
 pub fn require(scenarios: &[Scenario], command: Feature) -> Result<(), UsageError> {
     for scenario in scenarios {
         for case in scenario.every_case() {
-            case.capabilities()
-                .require(command)
-                .map_err(|error| wrong(format!("{}: {error}", scenario.path)))?;
+            let Err(mut error) = case.capabilities().require(command) else { continue };
+            if let Some(lacks) = lacks_for_virtual_time(scenario, case) {
+                // The usual hint, to add `--deterministic`, would only lead to another error.
+                error.hint = lacks;
+            }
+            return Err(wrong(format!("{}: {error}", scenario.path)));
         }
     }
     Ok(())
+}
+
+/// What this machine lacks, if a cluster in real time could not run in virtual time either.
+fn lacks_for_virtual_time(scenario: &Scenario, case: AnyCase) -> Option<String> {
+    if case.cluster()?.deterministic {
+        return None;
+    }
+    // The scenario's folder is as open in one kind of time as in the other, so it is left out.
+    scenario.registry.machine_check()?(Path::new("/")).err()
 }
 
 /// Rejects a `--strategy` that this program does not know. The error offers the names that fit

@@ -12,7 +12,8 @@
 //!
 //! | module | contents |
 //! |---|---|
-//! | `preflight` | checks a scenario and this machine before any run |
+//! | `machine/` | names all that this machine lacks for a run, with the remedies |
+//! | `preflight` | checks a scenario and its faults before any run |
 //! | `reference` | repeats a run that never recovered, without its faults |
 //! | `reference_cache` | keeps the reference runs of an application |
 //! | `controller/` | builds the cluster, watches its nodes, and writes the result |
@@ -36,6 +37,7 @@ pub mod client;
 pub mod controller;
 mod faults;
 pub mod host;
+pub mod machine;
 mod network;
 mod node;
 mod phases;
@@ -57,9 +59,9 @@ use aftermath_core::hosts::{Capabilities, Hosts, Request, Response, RunError};
 use aftermath_core::image::UsedImage;
 use aftermath_core::stopped::StopOutcome;
 use aftermath_core::workload::{Recorded, WorkloadPlan};
+use machine::MissingFiles;
 use reference_cache::ReferenceCache;
 use std::sync::{Arc, Mutex, OnceLock, Weak};
-use virtual_time::simulator;
 
 /// The backend for one cluster.
 pub fn backend(mut spec: ClusterSpec) -> Arc<dyn Hosts> {
@@ -75,6 +77,7 @@ pub fn backend(mut spec: ClusterSpec) -> Arc<dyn Hosts> {
     let cluster = Arc::new(Cluster {
         spec,
         unpacked: OnceLock::new(),
+        missing_files: OnceLock::new(),
         references: ReferenceCache::default(),
     });
     in_use.push(Arc::downgrade(&cluster));
@@ -86,6 +89,8 @@ struct Cluster {
     /// The same with its images, which are looked for once, so that all runs have the same.
     unpacked: OnceLock<Result<ClusterSpec>>,
     references: ReferenceCache,
+    /// Every run is checked, and the files are looked for only once.
+    missing_files: OnceLock<MissingFiles>,
 }
 
 impl Cluster {
@@ -118,14 +123,12 @@ impl Hosts for Cluster {
     }
 
     fn check(&self, request: &Request) -> Result<(), RunError> {
-        static PROBE: OnceLock<Result<()>> = OnceLock::new();
-        preflight::check_scenario(&self.spec, workload(request)?)?;
-        if self.spec.deterministic {
-            simulator::check()?;
-        }
-        PROBE.get_or_init(sandbox::probe).clone()?;
+        let plan = workload(request)?;
+        preflight::check_scenario(&self.spec, plan)?;
+        let missing_files = self.missing_files.get_or_init(|| MissingFiles::of(&self.spec));
+        machine::check(&self.spec, plan, missing_files)?;
         self.unpacked()?;
-        Ok(preflight::check_machine(workload(request)?)?)
+        Ok(preflight::check_machine(plan)?)
     }
 
     fn self_test(&self, plan: &WorkloadPlan) -> Result<Vec<Control>, RunError> {

@@ -2,9 +2,8 @@
 
 use super::faults::{Family, Needs};
 use super::host::topology;
-use super::sandbox::{environment, layout};
+use super::sandbox::layout;
 use crate::error::{Error, Result};
-use crate::os::installed::find_in;
 use crate::tracer;
 use aftermath_core::cluster::{
     ClusterSpec, FOLLOWER, HOSTS_MAX, LEADER, MAJORITY, MINORITY, OTHERS, RANDOM,
@@ -23,7 +22,6 @@ pub fn check_scenario(spec: &ClusterSpec, plan: &WorkloadPlan) -> Result<()> {
         return Err(Error::Harness("the plan is for another kind of cluster".to_string()));
     }
     plan.faults.iter().try_for_each(|fault| check_fault(spec, fault))?;
-    check_needs(spec)?;
     check_bind_mounts(spec)?;
     check_private(spec)
 }
@@ -36,6 +34,12 @@ pub fn check_machine(plan: &WorkloadPlan) -> Result<()> {
         })?;
     }
     Ok(())
+}
+
+/// Whether this machine could inject the faults of a plan if the cluster ran in real time.
+pub fn fits_real_time(spec: &ClusterSpec, plan: &WorkloadPlan) -> bool {
+    let in_real_time = ClusterSpec { deterministic: false, ..spec.clone() };
+    check_scenario(&in_real_time, plan).is_ok() && check_machine(plan).is_ok()
 }
 
 /// Gives the plan of a self-test a power loss for each role, if this machine can inject one. These
@@ -124,22 +128,6 @@ fn check_name(spec: &ClusterSpec, name: &str, is_link: bool) -> Result<()> {
         "a fault targets `{name}`, which is no node or role; the nodes are {}",
         nodes.join(", ")
     )))
-}
-
-fn check_needs(spec: &ClusterSpec) -> Result<()> {
-    let path = environment::path(spec, &spec.folder);
-    let is_installed = |name: &str| {
-        if name.contains('/') {
-            spec.folder.join(name).exists()
-        } else {
-            find_in(name, path.as_ref()).is_some()
-        }
-    };
-    let missing: Vec<String> = (spec.needs.iter())
-        .filter(|(name, _)| !is_installed(name))
-        .map(|(name, remedy)| format!("`{name}` is not installed: {remedy}"))
-        .collect();
-    if missing.is_empty() { Ok(()) } else { Err(Error::Setup(missing.join("\n"))) }
 }
 
 fn check_bind_mounts(spec: &ClusterSpec) -> Result<()> {

@@ -40,8 +40,10 @@ pub enum What {
     Points,
     /// Every scenario key, with its limits and its default
     Keys,
-    /// All of these lists
+    /// All of the lists above
     All,
+    /// What this machine lacks for a sweep, with the remedies
+    Machine,
 }
 
 /// Below `aftermath list --help`.
@@ -51,4 +53,5 @@ Examples:
   aftermath list keys timing   the keys of one table
   aftermath list keys timing.interval
   aftermath list servers postgres > my-postgres.toml
+  aftermath list machine       whether this machine can sweep
   aftermath list all | grep heartbeat";

@@ -5,12 +5,14 @@ mod counter;
 mod signals;
 mod start;
 mod time;
+mod trial;
 
 pub use super::tracee::Tracee;
 pub use counter::CounterTrap;
 pub use libc::user_regs_struct as Registers;
 pub use start::{Filter, spawn};
 pub use time::{EPOCH_NS, Loader, lend_monotonic_time, lend_time, lent_time};
+pub use trial::refused_calls;
 
 use super::syncs::{self, Entered, SyncCall};
 use super::threads::RETURNED;

@@ -15,6 +15,7 @@ use crate::cluster::node::Node;
 use crate::cluster::node::disk::Disk;
 use crate::cluster::node::leaders::Leaders;
 use crate::cluster::run::{ClientSlot, Progress, Run};
+use crate::cluster::sandbox::NO_VETH;
 use crate::cluster::threads::{Lock, in_parallel};
 use aftermath_core::check::Generator;
 use aftermath_core::cluster::ClusterSpec;
@@ -70,7 +71,7 @@ pub fn build(spec: &ClusterSpec, plan: WorkloadPlan) -> io::Result<Run> {
 /// Explains why a host could not be connected to the switch.
 pub fn no_network(error: io::Error) -> io::Error {
     io::Error::other(if error.kind() == io::ErrorKind::Unsupported {
-        "the kernel has no veth links; run `sudo modprobe veth`".to_string()
+        NO_VETH.to_string()
     } else {
         format!("cannot create a network namespace with a veth pair: {error}")
     })

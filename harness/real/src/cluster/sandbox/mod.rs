@@ -36,6 +36,7 @@ use aftermath_core::workload::{Recorded, WorkloadPlan};
 use exchange::{Purpose, Request, Response};
 use nix::sched::CloneFlags;
 use nix::sys::resource::{Resource, getrlimit, setrlimit};
+use nix::sys::signal::Signal;
 use prepared::Entry;
 use std::io;
 use std::os::fd::RawFd;
@@ -53,17 +54,13 @@ const OPEN_FILES: u64 = 65_536;
 /// Starts the errors of a sandbox that the machine does not allow.
 const CANNOT: &str = "cannot ";
 
-const REMEDIES: &str = "
-  Ubuntu 24.04 and later: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
-  other systems: user.max_user_namespaces and user.max_net_namespaces must be above 0, and \
-kernel.unprivileged_userns_clone must be 1 where it exists
-  in a container: allow `unshare` and `mount`, such as with `docker run --security-opt \
-seccomp=unconfined --security-opt apparmor=unconfined --security-opt systempaths=unconfined`";
+/// The error of a sandbox whose hosts cannot be connected.
+pub const NO_VETH: &str = "the kernel has no veth links; run `sudo modprobe veth`";
 
 /// Tries whether this machine allows sandboxes.
 ///
 /// # Errors
-/// Returns why it does not, with the remedies.
+/// Returns the refusal as [`Error::Setup`].
 pub fn probe() -> Result<()> {
     launch(&Request::Probe).map(drop)
 }
@@ -140,12 +137,14 @@ fn launch(request: &Request) -> Result<Guard> {
         return Ok(guard);
     };
     let output = std::fs::read_to_string(guard.folder().join(LOG)).unwrap_or_default();
+    let is_probe = matches!(request, Request::Probe);
     match output.lines().next() {
-        Some(why) if matches!(request, Request::Probe) && why.starts_with(CANNOT) => {
-            Err(Error::Setup(format!(
-                "clusters need user namespaces, which are restricted on this machine ({why}). To \
-             allow them:{REMEDIES}"
-            )))
+        Some(why) if is_probe && (why.starts_with(CANNOT) || why == NO_VETH) => {
+            Err(Error::Setup(why.to_string()))
+        }
+        // A seccomp filter may kill the caller of `unshare`, which then writes nothing.
+        None if is_probe && end.to_string().contains(Signal::SIGSYS.as_str()) => {
+            Err(Error::Setup(format!("the sandbox was killed ({end})")))
         }
         _ => Err(Error::Harness(format!("the sandbox of the run failed ({end})"))),
     }

@@ -1,22 +1,19 @@
 //! Stands in for `simulator.rs` on the platforms that have none.
 
-use crate::error::{Error, Result};
 use aftermath_core::cluster::ClusterSpec;
 use aftermath_core::faults::LinkEffect;
 use aftermath_core::workload::WorkloadPlan;
 use std::io;
 use std::process::Command;
 
-pub fn check() -> Result<()> {
-    Err(Error::Setup(
-        "deterministic clusters need Linux with glibc on x86_64; run the cluster in real time, \
-         without `--deterministic` or `deterministic = true`"
-            .into(),
-    ))
-}
+pub const EXISTS: bool = false;
 
 pub fn join() -> io::Result<()> {
-    check().map_err(io::Error::other)
+    Err(io::Error::other("virtual time needs Linux with glibc on x86_64"))
+}
+
+pub fn refused_calls() -> io::Result<Vec<(&'static str, i32)>> {
+    join().map(|()| Vec::new())
 }
 
 pub fn run(

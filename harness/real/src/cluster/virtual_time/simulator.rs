@@ -2,7 +2,7 @@
 //! same code drives a cluster in real and in virtual time. It takes the place of the switch and of
 //! the nodes' tracers.
 
-pub use aftermath_lockstep::join;
+pub use aftermath_lockstep::{join, refused_calls};
 
 use super::delays::Delays;
 use super::footprint::Footprint;
@@ -14,7 +14,6 @@ use crate::cluster::host::topology::Topology;
 use crate::cluster::sandbox::exchange::{self, Response};
 use crate::cluster::sandbox::layout;
 use crate::cluster::sandbox::stop::{self, ListedProcess};
-use crate::error::Result;
 use aftermath_core::cluster::ClusterSpec;
 use aftermath_core::faults::LinkEffect;
 use aftermath_core::finding::Access;
@@ -29,12 +28,11 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::rc::Rc;
 
-const HINT: &str =
-    "run the cluster in real time, without `--deterministic` or `deterministic = true`";
+pub const EXISTS: bool = true;
 
-pub fn check() -> Result<()> {
-    Ok(())
-}
+/// An application runs in virtual time by default, so the hint names a key to write.
+const HINT: &str = "a sweep cannot do without virtual time, but `aftermath run` can run the \
+    scenario in real time, with `deterministic = false` and without `--deterministic`";
 
 /// Runs the controller, and adds to its response the hash and what could not be simulated.
 /// `link_effects` has, for each fault of the plan, what it does to packets. Only the nodes in

@@ -4,7 +4,6 @@
 //! to ignore them rests on evidence from outside the backend.
 
 use super::fixture::Fixture;
-use super::setups::assert_has_remedies;
 use std::process::Command;
 use std::sync::LazyLock;
 
@@ -15,12 +14,12 @@ pub fn can_run_clusters() -> Result<(), &'static str> {
 }
 
 /// Whether the backend can make a sandbox. If it cannot, this asserts that `unshare` cannot either
-/// and that the backend's error has remedies, and prints that error.
+/// and that the backend's error says so, and prints that error.
 fn has_namespaces() -> bool {
     let Err(error) = Fixture::new().check() else { return true };
     let unshare = Command::new("unshare").args(["-Urnpf", "--mount-proc", "true"]).output();
     assert!(!unshare.is_ok_and(|output| output.status.success()), "`unshare` works: {error}");
-    assert_has_remedies(&error.to_string());
+    assert!(error.to_string().contains("User namespaces are restricted"), "{error}");
     eprintln!("the tests of clusters are ignored: {error}");
     false
 }

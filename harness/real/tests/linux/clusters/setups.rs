@@ -109,12 +109,6 @@ pub fn a_client_that_never_answers_is_reported_after_three_timeouts() {
 pub fn restricted_namespaces_are_reported_with_the_remedies() {
     let mut fixture = Fixture::new();
     fixture.script("n1", r#"fails "$AFTERMATH" record"#);
-    assert_has_remedies(&log(&fixture.record(), "n1"));
-}
-
-#[track_caller]
-pub fn assert_has_remedies(error: &str) {
-    let parts =
-        ["restricted", "apparmor_restrict_unprivileged_userns", "max_user_namespaces", "seccomp"];
-    assert!(parts.iter().all(|part| error.contains(part)), "{error}");
+    let error = log(&fixture.record(), "n1");
+    assert!(error.contains("restricted") && error.contains("systempaths=unconfined"), "{error}");
 }
