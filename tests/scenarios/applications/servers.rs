@@ -56,7 +56,8 @@ fn every_built_in_recipe_can_be_used_and_is_listed() {
     }
     let files = std::fs::read_dir(crate::support::root().join("harness/scenario/recipes"));
     assert_eq!(files.unwrap().count(), BUILT_IN.len());
-    assert_eq!(aftermath(&["list", "servers", "postgres"]).exits(0).stdout, BUILT_IN[0].1);
+    let printed = crate::support::aftermath_at(80, &["list", "servers", "postgres"]);
+    assert_eq!(printed.exits(0).stdout, BUILT_IN[0].1);
 }
 
 const RECIPE: &str = r#"

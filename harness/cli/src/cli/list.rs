@@ -3,7 +3,7 @@
 
 use super::args::{ListArgs, What};
 use super::exit::Exit;
-use super::output::{UsageError, print_all, wrong};
+use super::output::{UsageError, print_all, print_data, wrong};
 use crate::baseline;
 use aftermath_core::Registry;
 use aftermath_core::faults::{self, FaultEntry};
@@ -38,7 +38,9 @@ pub fn list(args: &ListArgs, registry: &Registry) -> Result<Exit, UsageError> {
         let found = found.map_err(|problem| {
             wrong(format!("{}; {}", problem.message, problem.help.unwrap_or_default()))
         })?;
-        return Ok(print_all(&found));
+        // A recipe is saved as a file, which a wrapped line would break.
+        let print = if args.what == Some(What::Servers) { print_data } else { print_all };
+        return Ok(print(&found));
     }
     if args.what == Some(What::Machine) {
         return Ok(print_all(&machine(registry)?));
