@@ -135,6 +135,7 @@ fn reads(output: &Output, store: &Store) -> bool {
         (Source::Calls(wanted), Source::Calls(own)) => {
             overlap(wanted.split('?').next().unwrap_or_default(), own)
         }
+        (Source::Mails(_), Source::Mails(_)) => true,
         (Source::Keys(wanted), Source::Keys(_) | Source::Channel(_))
         | (Source::Files(wanted), Source::Files(_)) => overlap(wanted, &store.name),
         (wanted, own) => wanted == own,

@@ -12,6 +12,9 @@
 //! | `redis` | Redis and Valkey |
 //! | `brokers` | Kafka, AMQP and NATS |
 //! | `http` | HTTP inputs and outputs, and the stand-in for a third party |
+//! | `smtp` | the stand-in for a mail server |
+//! | `stand_ins`, `listeners`, `journal` | the ports, the threads and the file of a stand-in |
+//! | `tls` | the certificates and the encrypted connections of stand-ins |
 //! | `command`, `files` | scripts, and files as outputs |
 //! | `inventory` | the list of all places that have data |
 //! | `rows`, `delimited` | how records and CSV files become rows |
@@ -27,24 +30,29 @@ mod files;
 mod http;
 mod ids;
 mod inventory;
+mod journal;
+mod listeners;
 mod login;
 mod net;
 mod pattern;
 mod redis;
 mod rows;
 mod session;
+mod smtp;
 mod sql;
+mod stand_ins;
+pub mod tls;
 
 pub use connector::{Connector, Context, SendError, Skips};
 pub use http::errors::{OrderedError, refused_keys};
 pub use http::stand_in::serve_stand_in;
 pub use inventory::inventory;
+pub use listeners::Listener;
+pub use smtp::stand_in::serve_mail;
+pub use stand_ins::run_stand_in;
 
 use aftermath_core::application::{Destination, Input, Output, Source};
 use aftermath_core::servers::{Protocol, Server};
-use std::io;
-use std::net::{Ipv4Addr, TcpListener};
-use std::path::Path;
 
 /// A connector to the server on a host.
 pub fn to_server(host: &str, server: &Server, context: &Context) -> Box<dyn Connector> {
@@ -56,6 +64,7 @@ pub fn to_server(host: &str, server: &Server, context: &Context) -> Box<dyn Conn
         Some(Protocol::Amqp) => Box::new(brokers::amqp::Amqp::new(host, server, context)),
         Some(Protocol::Nats) => Box::new(brokers::nats::Nats::new(host, server, context)),
         Some(Protocol::StandIn) => Box::new(http::calls::Calls::new(host, server, context)),
+        Some(Protocol::Smtp) => Box::new(smtp::mails::Mails::new(host, server, context)),
         None => Box::new(NoProtocol),
     }
 }
@@ -83,9 +92,11 @@ pub fn for_output(
         Source::Command(_) => Box::new(command::Scripts::new(context)),
         Source::Files(_) => Box::new(files::Files::new(output, context)),
         Source::Sqlite { file, .. } => Box::new(sql::sqlite::Sqlite::new(output, file, context)),
-        Source::Sql(_) | Source::Channel(_) | Source::Keys(_) | Source::Calls(_) => {
-            to_first_node(nodes, server, context)
-        }
+        Source::Sql(_)
+        | Source::Channel(_)
+        | Source::Keys(_)
+        | Source::Calls(_)
+        | Source::Mails(_) => to_first_node(nodes, server, context),
     }
 }
 
@@ -104,15 +115,3 @@ fn to_first_node(
 struct NoProtocol;
 
 impl Connector for NoProtocol {}
-
-/// Runs the stand-in for a third party's HTTP API, which keeps its calls in the working directory.
-///
-/// # Errors
-/// Returns only if it cannot listen on its port or write its file.
-pub fn run_stand_in(server: &Server) -> io::Result<()> {
-    let port = server.port;
-    let listener = TcpListener::bind((Ipv4Addr::UNSPECIFIED, port)).map_err(|error| {
-        io::Error::new(error.kind(), format!("cannot listen on port {port}: {error}"))
-    })?;
-    serve_stand_in(listener, Path::new("."), &server.stand_in)
-}

@@ -4,7 +4,7 @@ use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use rustix::net::sockopt;
 use std::cell::RefCell;
 use std::collections::btree_map::{BTreeMap, Entry};
-use std::io::{self, BufReader, ErrorKind, Read};
+use std::io::{self, BufReader, ErrorKind, Read, Write};
 use std::net::{SocketAddr, TcpStream, ToSocketAddrs};
 use std::time::Duration;
 
@@ -13,6 +13,11 @@ const PROBE_PERIOD: Duration = Duration::from_secs(1);
 
 /// The most unanswered probes that Linux allows, so that a connection outlasts a partition.
 const PROBES_MAX: u32 = 127;
+
+/// A connection with or without TLS.
+pub trait Stream: Read + Write {}
+
+impl<T: Read + Write> Stream for T {}
 
 /// Connects to a port of a host. The timeout also applies to each later read and write.
 pub fn connect(host: &str, port: u16, timeout: Duration) -> io::Result<TcpStream> {

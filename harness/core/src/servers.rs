@@ -18,6 +18,15 @@ pub enum Protocol {
     Nats,
     // The built-in stand-in for a third party's HTTP API.
     StandIn,
+    // The built-in stand-in for a mail server.
+    Smtp,
+}
+
+impl Protocol {
+    /// Whether the server is aftermath's own stand-in for a third party.
+    pub fn is_stand_in(self) -> bool {
+        matches!(self, Protocol::StandIn | Protocol::Smtp)
+    }
 }
 
 /// One entry of `[servers]`, together with what its recipe says about connections.
@@ -43,9 +52,11 @@ pub struct Server {
     pub stand_in: StandIn,
 }
 
-/// How the stand-in for a third party's HTTP API answers.
+/// How the stand-in for a third party answers. One for mail has only `hosts`.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct StandIn {
+    /// The third party's real names, such as `api.stripe.com`.
+    pub hosts: Vec<String>,
     /// A call that repeats the value of this header gets the first call's reply, and has no effect.
     pub idempotency_header: Option<String>,
     /// Whether that also goes for a call that differs from the first, or comes before the first has
@@ -54,8 +65,19 @@ pub struct StandIn {
     pub status: u16,
     /// The body of each reply.
     pub reply: String,
+    /// The calls that get another status or body.
+    pub routes: Vec<Route>,
     /// The time between the effect of a call and its reply.
     pub delay_ns: Nanos,
+}
+
+/// The reply of a stand-in to some calls.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct Route {
+    /// A method and a path with `*`, such as "GET /v1/charges/*".
+    pub pattern: String,
+    pub status: u16,
+    pub reply: String,
 }
 
 /// What the servers hold at one time, by phrases such as "unacknowledged entries of the group

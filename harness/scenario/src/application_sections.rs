@@ -14,8 +14,9 @@ use std::borrow::Cow;
 pub const DESTINATIONS: &[&str] = &["http", "topic", "stream", "list", "queue", "sql", "command"];
 
 /// The keys of `[outputs.NAME]`, of which exactly one says where the rows are read.
-pub const SOURCES: &[&str] =
-    &["sql", "topic", "stream", "list", "keys", "queue", "files", "command", "http", "calls"];
+pub const SOURCES: &[&str] = &[
+    "sql", "topic", "stream", "list", "keys", "queue", "files", "command", "http", "calls", "mails",
+];
 
 /// The name of a recipe, or a table that has one.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
@@ -79,8 +80,13 @@ pub struct ServerTable {
     /// The timeout for becoming ready, and for applying the schema. Default: that of the recipe, or
     /// 60 s.
     pub ready_within: Option<Positive>,
+    /// For the stand-ins `http` and `smtp`: the real names of the third party, such as
+    /// "api.stripe.com". `http` then also answers over HTTPS, which needs the feature `https`.
+    #[schemars(extend("uniqueItems" = true))]
+    pub hosts: Vec<String>,
     /// For the stand-in `http`: a call that repeats the value of this header gets the first call's
-    /// reply, and has no effect.
+    /// reply, and has no effect. Default: `Idempotency-Key` for the host api.stripe.com, and
+    /// otherwise none.
     pub idempotency_header: Option<String>,
     /// For the stand-in `http`: whether a known idempotency key always gets the first reply.
     /// Otherwise it gets 422 with another request, and 409 while the first call is in flight.
@@ -92,6 +98,9 @@ pub struct ServerTable {
     /// For the stand-in `http`: the body of each reply, in which `{call}` is the number of the call.
     /// Default: a JSON object with that number as its `id`, and the `status` "ok".
     pub reply: Option<Body>,
+    /// For the stand-in `http`: a table with another `status` or `reply` for each pattern of calls,
+    /// such as "GET /v1/charges/*". The longest pattern that matches counts.
+    pub routes: Fields,
     /// For the stand-in `http`: the time between the effect of a call and its reply.
     #[default(Span::ms(0))]
     pub delay: Span,
@@ -172,6 +181,9 @@ pub struct OutputTable {
     pub http: Option<String>,
     /// Reads the calls that had an effect at a stand-in and match this pattern: "POST /charges".
     pub calls: Option<String>,
+    /// Reads the mails that the stand-in `smtp` has accepted for the recipients that match this
+    /// pattern: "*". Each recipient is a row, with columns such as `to`, `from`, `subject` and `body`.
+    pub mails: Option<String>,
     /// The server to read, or for `files` and `sqlite` the role or node. Default: the only server
     /// that fits, or all nodes of the application.
     pub on: Option<String>,

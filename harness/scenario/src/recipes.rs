@@ -22,6 +22,7 @@ pub const BUILT_IN: &[(&str, &str)] = &[
     ("rabbitmq", include_str!("../recipes/rabbitmq.toml")),
     ("nats", include_str!("../recipes/nats.toml")),
     ("http", include_str!("../recipes/http.toml")),
+    ("smtp", include_str!("../recipes/smtp.toml")),
 ];
 
 /// The text of a built-in recipe.

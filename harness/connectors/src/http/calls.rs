@@ -2,18 +2,17 @@
 //! it. The file has one call on each line, as JSON.
 
 use crate::connector::{Connector, Context, Skips, cannot_show};
-use crate::{files, ids, net, pattern, rows};
+use crate::{ids, journal, net, pattern, rows};
 use aftermath_core::application::cells::CALL_NUMBER;
 use aftermath_core::application::{Row, Source, Store, counted};
 use aftermath_core::servers::Server;
 use percent_encoding::percent_decode;
 use serde::{Deserialize, Serialize};
-use std::fs::{self, File};
 use std::io::{self, Read, Write};
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::time::Duration;
 
-const FILE_NAME: &str = "calls.jsonl";
+pub const FILE_NAME: &str = "calls.jsonl";
 
 /// The method of the request that makes the stand-in skip the count in its path.
 pub const SKIP_METHOD: &str = "AFTERMATH-SKIP";
@@ -43,7 +42,7 @@ impl Call {
 
     /// Whether the call matches a pattern such as "POST /charges". The pattern may have a query, and
     /// may lack the method.
-    fn matches(&self, wanted: &str) -> bool {
+    pub fn matches(&self, wanted: &str) -> bool {
         let target = if wanted.contains('?') { &self.target } else { self.path_and_query().0 };
         pattern::matches(wanted, &format!("{} {target}", self.method))
             || pattern::matches(wanted, target)
@@ -94,44 +93,6 @@ fn decoded(text: &str) -> String {
     rows::text_of(&bytes)
 }
 
-/// The stand-in's end of the file.
-pub struct CallLog {
-    file: File,
-}
-
-impl CallLog {
-    /// Opens the file in a folder, and returns the calls that it has from before a restart.
-    pub fn open(folder: &Path) -> io::Result<(CallLog, Vec<Call>)> {
-        let path = folder.join(FILE_NAME);
-        let file = File::options().create(true).append(true).open(&path)?;
-        let bytes = fs::read(&path)?;
-        let whole = whole_lines(&bytes);
-        if whole.len() < bytes.len() {
-            file.set_len(whole.len() as u64)?;
-        }
-        File::open(folder)?.sync_all()?;
-        Ok((CallLog { file }, parse(whole)?))
-    }
-
-    /// Stores a call. It is synced, because a third party does not forget what it has acknowledged.
-    pub fn append(&mut self, call: &Call) -> io::Result<()> {
-        let mut line = serde_json::to_vec(call)?;
-        line.push(b'\n');
-        self.file.write_all(&line)?;
-        self.file.sync_data()
-    }
-}
-
-/// Leaves out a last line without its end. That call was not answered, and has had no effect.
-fn whole_lines(bytes: &[u8]) -> &[u8] {
-    let length = bytes.iter().rposition(|byte| *byte == b'\n').map_or(0, |last| last + 1);
-    &bytes[..length]
-}
-
-fn parse(lines: &[u8]) -> io::Result<Vec<Call>> {
-    Ok(serde_json::Deserializer::from_slice(lines).into_iter().collect::<Result<_, _>>()?)
-}
-
 /// The connector of a stand-in.
 pub struct Calls {
     host: String,
@@ -147,8 +108,7 @@ impl Calls {
     }
 
     fn all(&self) -> io::Result<Vec<Call>> {
-        let calls = fs::read(&self.path).and_then(|bytes| parse(whole_lines(&bytes)));
-        calls.map_err(|error| files::unreadable(&self.path, error))
+        journal::read(&self.path)
     }
 }
 

@@ -1,4 +1,4 @@
-//! HTTP/1.1, without TLS and without proxies.
+//! HTTP/1.1, without proxies. Only the stand-in speaks TLS.
 //!
 //! | module | contents |
 //! |---|---|

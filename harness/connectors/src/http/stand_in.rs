@@ -3,58 +3,41 @@
 //! A call takes effect when it is stored, which is before its reply. So an application that crashes
 //! or loses the reply cannot know whether it has been charged, as with the real API.
 
-use super::calls::{Call, CallLog, SKIP_METHOD};
+use super::calls::{Call, FILE_NAME, SKIP_METHOD};
 use super::errors::{self, OrderedError};
 use super::keys::{Keys, Repetition};
 use super::wire::{self, Headers};
+use crate::journal::Journal;
+use crate::listeners::{self, Ending, Listener, Service};
+use crate::net::Stream;
 use crate::rows;
+use crate::tls::Acceptor;
 use aftermath_core::servers::StandIn;
 use serde::de::IgnoredAny;
-use std::io::{self, BufReader, ErrorKind, Write};
-use std::net::{TcpListener, TcpStream};
+use std::io::{self, BufReader, Write};
+use std::net::TcpStream;
 use std::path::{Path, PathBuf};
-use std::sync::mpsc::{self, Sender};
-use std::sync::{Arc, Mutex, MutexGuard};
+use std::sync::{Mutex, MutexGuard};
 use std::thread;
 use std::time::Duration;
 
-/// Serves calls on a listener, and keeps those that had an effect in a folder.
+/// Serves calls, and keeps those that had an effect in a folder.
 ///
 /// # Errors
 /// Returns only if it cannot accept connections or write its file.
-pub fn serve_stand_in(listener: TcpListener, folder: &Path, settings: &StandIn) -> io::Result<()> {
-    let ledger = Mutex::new(Ledger::open(folder).map_err(cannot_store)?);
-    let (failures, first_failure) = mpsc::channel();
+pub fn serve_stand_in(
+    listeners: Vec<Listener>,
+    folder: &Path,
+    settings: &StandIn,
+) -> io::Result<()> {
+    let ledger = Mutex::new(Ledger::open(folder).map_err(listeners::cannot_store)?);
     let folder = folder.to_path_buf();
-    let service = Arc::new(Service { settings: settings.clone(), folder, ledger, failures });
-    thread::Builder::new().spawn(move || service.fail(accept_all(&listener, &service)))?;
-    Err(first_failure.recv().map_err(io::Error::other)?)
-}
-
-/// Starts a thread for each connection, until that fails.
-fn accept_all(listener: &TcpListener, service: &Arc<Service>) -> io::Error {
-    loop {
-        let stream = match listener.accept() {
-            Ok((stream, _)) => stream,
-            Err(error) if error.kind() == ErrorKind::ConnectionAborted => continue,
-            Err(error) => return error,
-        };
-        let service = Arc::clone(service);
-        // An error of a connection, such as an incomplete request, ends only that connection.
-        if let Err(error) = thread::Builder::new().spawn(move || service.converse(stream)) {
-            return error;
-        }
-    }
-}
-
-fn cannot_store(error: io::Error) -> io::Error {
-    io::Error::new(error.kind(), format!("the stand-in cannot store its calls: {error}"))
+    listeners::serve(listeners, Api { settings: settings.clone(), folder, ledger })
 }
 
 /// The calls that had an effect.
 struct Ledger {
-    /// It is `None` after a write has failed, since that may have left half a line.
-    log: Option<CallLog>,
+    journal: Journal,
     count: u64,
     /// What is added to the count to number a call. Only a run without faults skips, so a restart
     /// need not restore it.
@@ -84,8 +67,8 @@ const KEY_REUSED: Reply = Reply::Error(422, "this idempotency key was used for a
 
 impl Ledger {
     fn open(folder: &Path) -> io::Result<Ledger> {
-        let (log, calls) = CallLog::open(folder)?;
-        let mut ledger = Ledger { log: Some(log), count: 0, skipped: None, keys: Keys::default() };
+        let (journal, calls) = Journal::open(folder, FILE_NAME)?;
+        let mut ledger = Ledger { journal, count: 0, skipped: None, keys: Keys::default() };
         for call in &calls {
             ledger.remember(call);
             ledger.keys.complete(call);
@@ -101,10 +84,8 @@ impl Ledger {
         if let Some((number, repetition)) = self.keys.find(call) {
             return Ok(Receipt { number, repetition: Some(repetition) });
         }
-        let mut log = self.log.take().ok_or_else(|| io::Error::other("a write has failed"))?;
         call.skipped = self.skipped;
-        log.append(call)?;
-        self.log = Some(log);
+        self.journal.append(call)?;
         self.remember(call);
         Ok(Receipt { number: self.last_number(), repetition: None })
     }
@@ -119,12 +100,10 @@ impl Ledger {
     }
 }
 
-struct Service {
+struct Api {
     settings: StandIn,
     folder: PathBuf,
     ledger: Mutex<Ledger>,
-    /// An error that is sent here ends the server.
-    failures: Sender<io::Error>,
 }
 
 struct Request {
@@ -132,16 +111,10 @@ struct Request {
     keeps_connection: bool,
 }
 
-impl Service {
-    fn fail(&self, error: io::Error) {
-        // Nobody listens any more if another thread has failed first.
-        let _ = self.failures.send(error);
-    }
-
-    /// Answers the requests of one connection.
-    fn converse(&self, stream: TcpStream) -> io::Result<()> {
-        let ordered_error = OrderedError::at(&self.folder, stream.peer_addr()?.port());
-        let mut connection = BufReader::new(stream);
+impl Service for Api {
+    fn converse(&self, socket: TcpStream, tls: Option<&Acceptor>) -> Result<(), Ending> {
+        let ordered_error = OrderedError::at(&self.folder, socket.peer_addr()?.port());
+        let mut connection = BufReader::new(listeners::open(socket, tls)?);
         loop {
             let mut request = self.read_request(&mut connection)?;
             let reply = match ordered_error.take() {
@@ -149,20 +122,16 @@ impl Service {
                 Some(true) => self.perform(&mut request.call).map(|_| TIMED_OUT),
                 Some(false) => Ok(UNAVAILABLE),
             };
-            let reply = match reply {
-                Ok(reply) => reply,
-                Err(error) => {
-                    self.fail(cannot_store(error));
-                    return Ok(());
-                }
-            };
+            let reply = reply.map_err(Ending::CannotStore)?;
             connection.get_mut().write_all(self.response(&request, &reply).as_bytes())?;
             if !request.keeps_connection {
                 return Ok(());
             }
         }
     }
+}
 
+impl Api {
     fn ledger(&self) -> MutexGuard<'_, Ledger> {
         self.ledger.lock().expect("the ledger does not panic")
     }
@@ -183,7 +152,7 @@ impl Service {
         Ok(if is_in_flight { KEY_IN_FLIGHT } else { KEY_REUSED })
     }
 
-    fn read_request(&self, connection: &mut BufReader<TcpStream>) -> io::Result<Request> {
+    fn read_request(&self, connection: &mut BufReader<Box<dyn Stream>>) -> io::Result<Request> {
         let head = wire::read_head(connection)?;
         let mut headers = [httparse::EMPTY_HEADER; wire::HEADERS_MAX];
         let mut parsed = httparse::Request::new(&mut headers);
@@ -208,11 +177,26 @@ impl Service {
         Ok(Request { call, keeps_connection })
     }
 
+    /// The status and the body for a call. Of the routes that match it, the longest counts.
+    fn usual_reply(&self, call: &Call) -> (u16, &str) {
+        let routes = self.settings.routes.iter().filter(|route| call.matches(&route.pattern));
+        match routes.max_by_key(|route| route.pattern.replace('*', "").len()) {
+            Some(route) => (route.status, &route.reply),
+            None => (self.settings.status, &self.settings.reply),
+        }
+    }
+
     fn response(&self, request: &Request, reply: &Reply) -> String {
         let (status, body) = match reply {
             Reply::Usual(number) => {
-                (self.settings.status, self.settings.reply.replace("{call}", &number.to_string()))
+                let (status, body) = self.usual_reply(&request.call);
+                (status, body.replace("{call}", &number.to_string()))
             }
+            // The SDKs of public APIs expect an object here, and Stripe's fails on a string.
+            Reply::Error(status, message) if !self.settings.hosts.is_empty() => (
+                *status,
+                format!(r#"{{"error": {{"type": "api_error", "message": "{message}"}}}}"#),
+            ),
             Reply::Error(status, message) => (*status, format!(r#"{{"error": "{message}"}}"#)),
         };
         let reason = if status < 400 { "OK" } else { "Error" };

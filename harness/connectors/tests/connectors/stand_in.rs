@@ -30,6 +30,7 @@ impl Bank {
             status: 201,
             reply: r#"{"id": {call}}"#.to_string(),
             delay_ns,
+            ..StandIn::default()
         };
         let listener = TcpListener::bind((HOST, 0)).unwrap();
         let port = listener.local_addr().unwrap().port();
@@ -38,7 +39,7 @@ impl Bank {
         let connector = to_server(HOST, &server, &folder.context());
         let own_folder = folder.path.join(HOST);
         fs::create_dir_all(&own_folder).unwrap();
-        thread::spawn(move || serve_stand_in(listener, &own_folder, &server.stand_in));
+        thread::spawn(move || serve_stand_in(vec![listener.into()], &own_folder, &server.stand_in));
         Bank { port, connector }
     }
 

@@ -238,6 +238,8 @@ pub enum Source {
     /// The calls that had an effect at a stand-in, and that match a pattern with `*`, such as
     /// "POST /charges".
     Calls(String),
+    /// The mails that a stand-in has accepted, for the recipients that match a pattern with `*`.
+    Mails(String),
 }
 
 /// How the rows of an output are matched with those of the reference run.

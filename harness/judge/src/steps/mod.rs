@@ -49,6 +49,8 @@ pub struct Roles {
     servers: BTreeSet<String>,
     /// Those of them that are aftermath's own stand-ins.
     stand_ins: BTreeSet<String>,
+    /// The stand-ins for mail servers.
+    mail_servers: BTreeSet<String>,
     /// Whether the cluster is an application, all of whose other roles are the user's programs.
     pub is_application: bool,
 }
@@ -61,8 +63,11 @@ impl Roles {
         for role in &spec.roles {
             let Some(server) = &role.server else { continue };
             roles.servers.insert(role.name.clone());
-            if server.protocol == Some(Protocol::StandIn) {
+            if server.protocol.is_some_and(Protocol::is_stand_in) {
                 roles.stand_ins.insert(role.name.clone());
+            }
+            if server.protocol == Some(Protocol::Smtp) {
+                roles.mail_servers.insert(role.name.clone());
             }
         }
         roles
@@ -71,6 +76,11 @@ impl Roles {
     /// Whether a role is a stand-in for a third party.
     pub fn is_stand_in(&self, role: &str) -> bool {
         self.stand_ins.contains(role)
+    }
+
+    /// Whether a host is a stand-in for a mail server.
+    pub fn is_mail_server(&self, host: &str) -> bool {
+        self.mail_servers.contains(self.role(host))
     }
 
     /// Whether a host is a server that the scenario has asked for by name.

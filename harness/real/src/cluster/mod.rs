@@ -125,6 +125,7 @@ impl Hosts for Cluster {
     fn check(&self, request: &Request) -> Result<(), RunError> {
         let plan = workload(request)?;
         preflight::check_scenario(&self.spec, plan)?;
+        sandbox::trust::check(&self.spec)?;
         let missing_files = self.missing_files.get_or_init(|| MissingFiles::of(&self.spec));
         machine::check(&self.spec, plan, missing_files)?;
         self.unpacked()?;

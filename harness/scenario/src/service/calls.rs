@@ -43,7 +43,7 @@ fn step_error(effect: Effect, step: &str, spec: &ClusterSpec) -> Option<String> 
         _ => None,
     };
     let is_stand_in = |node: &String| {
-        spec.server_at(node).is_some_and(|server| server.protocol == Some(Protocol::StandIn))
+        spec.server_at(node).and_then(|server| server.protocol).is_some_and(Protocol::is_stand_in)
     };
     match effect {
         Effect::Cluster(ClusterEffect::LoseReply) if is_log_line => {

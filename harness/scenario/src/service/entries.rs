@@ -12,7 +12,8 @@ use std::cell::Cell;
 use std::path::Path;
 
 /// The keys whose tables the schema leaves unchecked.
-const FREE_TABLES: [&str; 7] = ["vars", "settings", "reply", "values", "body", "headers", "rows"];
+const FREE_TABLES: [&str; 8] =
+    ["vars", "settings", "reply", "routes", "values", "body", "headers", "rows"];
 
 /// One entry, such as `[inputs.orders]`. It remembers whether an error was reported in it.
 pub struct Entry<'a> {

@@ -15,6 +15,7 @@ mod nodes;
 mod options;
 mod plain_values;
 mod servers;
+mod stand_ins;
 mod start_order;
 mod step;
 mod targets;

@@ -1,9 +1,9 @@
 //! `[servers]`: each entry and its recipe become a role with one node.
 
-use super::entries::{Entry, is_header_name};
+use super::entries::Entry;
 use super::nodes::{check_script, invalid_role};
-use super::{image_logins, images};
-use crate::application_sections::{Body, ServerTable};
+use super::{image_logins, images, stand_ins};
+use crate::application_sections::ServerTable;
 use crate::config::ClusterSource;
 use crate::document::plain;
 use crate::recipes::{self, Recipe};
@@ -20,7 +20,6 @@ use toml::Spanned;
 
 const READY: &str = r#"exec "$AFTERMATH" server-ready"#;
 const SETUP: &str = r#""$AFTERMATH" server-setup"#;
-const DEFAULT_REPLY: &str = r#"{"id": "{call}", "status": "ok"}"#;
 
 /// Keys that only some servers have.
 struct KeyGroup {
@@ -52,9 +51,14 @@ const KEY_GROUPS: &[KeyGroup] = &[
         users: "databases and brokers",
     },
     KeyGroup {
-        keys: &["idempotency_header", "lenient", "status", "reply", "delay"],
+        keys: &["idempotency_header", "lenient", "status", "reply", "routes", "delay"],
         protocols: &[Protocol::StandIn],
         users: "the stand-in `http`",
+    },
+    KeyGroup {
+        keys: &["hosts"],
+        protocols: &[Protocol::StandIn, Protocol::Smtp],
+        users: "the stand-ins `http` and `smtp`",
     },
 ];
 
@@ -135,7 +139,7 @@ fn server(entry: &Entry, reader: &Reader, folder: &Path) -> Option<NamedServer> 
             .map(Into::into),
         not_pending: table.not_pending.clone(),
         stand_in: match recipe.protocol {
-            Some(Protocol::StandIn) => stand_in(entry, &table),
+            Some(protocol) if protocol.is_stand_in() => stand_ins::read(entry, &table),
             _ => StandIn::default(),
         },
     };
@@ -258,6 +262,8 @@ fn reject_unused_keys(entry: &Entry, recipe: &str, protocol: Option<Protocol>) {
     if protocol == Some(Protocol::StandIn) {
         let help = "a stand-in has `idempotency_header`, `lenient`, `status`, `reply` and `delay`";
         entry.reject("settings", &subject, help);
+    } else if protocol == Some(Protocol::Smtp) {
+        entry.reject("settings", &subject, "it has only `hosts`");
     }
 }
 
@@ -290,25 +296,6 @@ fn topics(entry: &Entry, table: &ServerTable) -> BTreeMap<String, u32> {
         }
     }
     topics
-}
-
-fn stand_in(entry: &Entry, table: &ServerTable) -> StandIn {
-    if let Some(name) = table.idempotency_header.as_ref().filter(|name| !is_header_name(name)) {
-        let problem = Problem::new(format!("`{name}` is not the name of a header"));
-        entry.error("idempotency_header", problem.help("write for example \"Idempotency-Key\""));
-    }
-    let reply = match &table.reply {
-        None => DEFAULT_REPLY.to_string(),
-        Some(Body::Text(text)) => text.clone(),
-        Some(Body::Json(fields)) => Value::Object(fields.0.clone()).to_string(),
-    };
-    StandIn {
-        idempotency_header: table.idempotency_header.clone(),
-        is_lenient: table.lenient,
-        status: table.status,
-        reply,
-        delay_ns: table.delay.ns(),
-    }
 }
 
 /// The lines of `$SETTINGS`. Those of the scenario come last, so that they also win at a server that

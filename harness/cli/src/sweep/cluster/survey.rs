@@ -16,8 +16,8 @@ const WAIT_MIN_NS: Nanos = 20 * MILLISECOND;
 const BEFORE_STEP_NS: Nanos = 10 * MILLISECOND;
 
 /// These commands touch no data, so holding one up is no different from holding up the next.
-const WITHOUT_DATA: [&str; 7] =
-    ["connect", "HELLO", "CLIENT", "PING", "BEGIN", "START", DISCONNECT];
+const WITHOUT_DATA: [&str; 9] =
+    ["connect", "HELLO", "CLIENT", "PING", "BEGIN", "START", "MAIL", "RCPT", DISCONNECT];
 const DISCONNECT: &str = "disconnect";
 
 /// The commands of SQL, Redis and HTTP that only read.
@@ -127,6 +127,7 @@ impl<'a> Survey<'a> {
                 Kind::LostRequest => server_of(point).is_some() && !is_disconnect(point),
                 Kind::ErrorReply => {
                     server_of(point).is_some_and(|server| roles.is_stand_in(roles.role(server)))
+                        && !is_disconnect(point)
                 }
                 Kind::Stop => self.observed.points.with_sigterm_handler.contains(&point.node),
             }
@@ -219,14 +220,18 @@ impl<'a> Survey<'a> {
 
     /// The forms in which a kind of fault is tried at a point.
     fn forms(&self, kind: Kind, index: usize) -> Vec<Form> {
-        let inputs = self.observed.inputs;
-        match (kind, inputs.current(self.steps.points[index].at_ns)) {
+        let Observed { inputs, roles, .. } = self.observed;
+        let point = &self.steps.points[index];
+        let is_mail = server_of(point).is_some_and(|server| roles.is_mail_server(server));
+        match (kind, inputs.current(point.at_ns)) {
+            // A mail server that answers with an error has not taken the mail.
+            (Kind::ErrorReply, _) if is_mail => vec![Form::Usual],
             (Kind::ErrorReply, _) => vec![Form::Usual, Form::AfterEffect],
             (Kind::Overlap, Some(held)) => {
                 let copy = inputs.can_be_copied(held, self.gets_requests).then_some(Form::Usual);
                 let mut rivals = inputs.rivals(held);
                 // A program has many transactions that only read.
-                if is_lock(&self.steps.points[index]) && !self.follows_read(index) {
+                if is_lock(point) && !self.follows_read(index) {
                     rivals.truncate(1);
                 }
                 let others = rivals.into_iter().map(|id| Form::With(id.to_string()));

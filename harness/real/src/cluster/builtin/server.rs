@@ -2,6 +2,7 @@
 //! servers' own tools, such as `pg_isready` or `kafka-topics.sh`.
 
 use super::description;
+use crate::cluster::sandbox::layout;
 use aftermath_connectors::{run_stand_in, to_server};
 use aftermath_core::cluster::Role;
 use aftermath_core::servers::Server;
@@ -56,5 +57,5 @@ pub fn set_up(name: &str) -> io::Result<()> {
 
 pub fn stand_in() -> io::Result<()> {
     let (_, server) = role_and_server(&own_name()?)?;
-    run_stand_in(&server)
+    run_stand_in(&server, layout::inside(layout::TRUST).as_ref())
 }

@@ -15,7 +15,7 @@ use crate::cluster::node::Node;
 use crate::cluster::node::disk::Disk;
 use crate::cluster::node::leaders::Leaders;
 use crate::cluster::run::{ClientSlot, Progress, Run};
-use crate::cluster::sandbox::NO_VETH;
+use crate::cluster::sandbox::{NO_VETH, trust};
 use crate::cluster::threads::{Lock, in_parallel};
 use aftermath_core::check::Generator;
 use aftermath_core::cluster::ClusterSpec;
@@ -29,6 +29,7 @@ pub fn build(spec: &ClusterSpec, plan: WorkloadPlan) -> io::Result<Run> {
     let topology = Topology::new(spec, plan.seed);
     topology.create_files(spec, fence::PART)?;
     description::write(spec)?;
+    trust::issue(spec)?;
     let network = Network::start(Switch::new(topology.sides(spec), plan.seed), spec.deterministic);
 
     // Hosts are built in parallel, because most of the time is spent waiting for the kernel.

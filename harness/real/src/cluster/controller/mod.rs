@@ -25,7 +25,7 @@ use super::network::Network;
 use super::network::switch::Switch;
 use super::run::Run;
 use super::sandbox::exchange::{self, Purpose, Request, Response};
-use super::sandbox::{disk_copies, images, mounts, origin};
+use super::sandbox::{bundles, disk_copies, images, mounts, origin, trust};
 use super::threads::exit_on_panic;
 use super::virtual_time::orders::Order;
 use super::virtual_time::simulator;
@@ -60,7 +60,10 @@ pub fn main() -> io::Result<()> {
     match exchange::read_request()? {
         Request::Probe => probe_network(),
         Request::Run(spec, plan, _) if spec.deterministic => simulate(&spec, &plan),
-        Request::Run(spec, plan, purpose) => control(&spec, *plan, purpose),
+        Request::Run(spec, plan, purpose) => {
+            cover_bundles(&spec)?;
+            control(&spec, *plan, purpose)
+        }
     }
 }
 
@@ -92,10 +95,18 @@ fn probe_network() -> io::Result<()> {
     Ok(())
 }
 
+fn cover_bundles(spec: &ClusterSpec) -> io::Result<()> {
+    if trust::is_needed(spec) {
+        trust::cover_for_all_hosts(&bundles::on_this_machine(spec))?;
+    }
+    Ok(())
+}
+
 fn simulate(spec: &ClusterSpec, plan: &WorkloadPlan) -> io::Result<()> {
     if let Some(origin) = &spec.archiving.origin {
         origin::present(origin, spec.archiving.disks.as_deref())?;
     }
+    cover_bundles(spec)?;
     let links = plan.faults.iter().map(|fault| Family::of(fault).link());
     let link_effects = links.map(|link| link.map(|link| link.effect())).collect();
     let with_copies = nodes_with_copies(spec, plan);

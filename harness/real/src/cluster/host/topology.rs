@@ -108,6 +108,9 @@ impl Topology {
                     text += &format!(" {name}");
                 }
             }
+            for name in role.server.iter().flat_map(|server| &server.stand_in.hosts) {
+                text += &format!(" {name}");
+            }
             text.push('\n');
         }
         for (host, _) in &self.clients {

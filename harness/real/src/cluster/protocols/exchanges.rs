@@ -95,6 +95,16 @@ impl Name {
         Self { subject: generalize(subject), ..self }
     }
 
+    /// Adds a path in the same way, except that a segment such as `v1` stays as it is.
+    pub fn on_versioned(self, path: &str) -> Self {
+        let general = |segment: &str| match segment.strip_prefix('v').map(str::parse::<u8>) {
+            Some(Ok(_)) => segment.to_string(),
+            _ => generalize(segment),
+        };
+        let segments: Vec<String> = path.split('/').map(general).collect();
+        Self { subject: shorten(&segments.join("/")), ..self }
+    }
+
     /// Adds the operation to a path. A name that would have to be shortened stays without it, because
     /// the name that all operations share must follow from the longer one.
     pub fn with_operation(self, operation: &str) -> Self {

@@ -127,7 +127,7 @@ impl Message {
         if self.chunked { Some(Part::ChunkSize) } else { self.length.map(Part::Body) }
     }
 
-    fn name(&self) -> Result<Name, Stop> {
+    fn name(&self, keeps_versions: bool) -> Result<Name, Stop> {
         let (method, target) = request_line(&self.first_line).ok_or(Stop::Unknown)?;
         let target = target.split(['?', '#', ';']).next().unwrap_or_default();
         // A request to a proxy starts with a host, and perhaps with a password.
@@ -136,7 +136,11 @@ impl Message {
             Some((_, address)) => address.find('/').map_or("/", |start| &address[start..]),
             None => "",
         };
-        let name = Name::work(method).on(self.operation.as_deref().unwrap_or(path));
+        let name = match &self.operation {
+            Some(operation) => Name::work(method).on(operation),
+            None if keeps_versions => Name::work(method).on_versioned(path),
+            None => Name::work(method).on(path),
+        };
         Ok(match self.operation_in_body() {
             Some(operation) if self.operation.is_none() && !path.is_empty() => {
                 name.with_operation(&operation)
@@ -177,6 +181,8 @@ pub struct Http {
     request: Message,
     response: Message,
     waiting: VecDeque<Request>,
+    /// Whether `/v1` stays in a name. Otherwise it becomes `/vN`, like any numbered word.
+    keeps_versions: bool,
 }
 
 impl Protocol for Http {
@@ -184,11 +190,12 @@ impl Protocol for Http {
         match self.request.read(input)? {
             Progress::Nothing => {}
             Progress::Head => {
-                enqueue(&mut self.waiting, Request { name: self.request.name()?, ticket: None })?;
+                let name = self.request.name(self.keeps_versions)?;
+                enqueue(&mut self.waiting, Request { name, ticket: None })?;
                 self.request.next = self.request.announced_body().unwrap_or(Part::Body(0));
             }
             Progress::Body => {
-                let name = mem::take(&mut self.request).name()?;
+                let name = mem::take(&mut self.request).name(self.keeps_versions)?;
                 match self.waiting.back_mut() {
                     Some(request) => request.ticket = Some(exchanges.request(name)),
                     None => exchanges.message(name),
@@ -208,6 +215,10 @@ impl Protocol for Http {
 }
 
 impl Http {
+    pub fn keeping_versions() -> Http {
+        Http { keeps_versions: true, ..Http::default() }
+    }
+
     fn start_response_body(&mut self, exchanges: &mut Exchanges) -> Result<(), Stop> {
         let method = self.waiting.front().ok_or(Stop::Unknown)?.name.command();
         match (self.response.status()?, method) {

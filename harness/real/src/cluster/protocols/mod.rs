@@ -7,7 +7,7 @@
 //! | Module | Job |
 //! |---|---|
 //! | `detect` | recognises the protocol |
-//! | `amqp`, `http`, `kafka`, `mysql`, `nats`, `postgres`, `redis` | follow one protocol each |
+//! | `amqp`, `http`, `kafka`, `mysql`, `nats`, `postgres`, `redis`, `smtp` | follow one protocol each |
 //! | `sql` | names SQL statements |
 //! | `protocol` | defines what the protocols have in common |
 //! | `exchanges` | turns the messages of one call into one [`Meaning`] |
@@ -25,6 +25,7 @@ mod nats;
 mod postgres;
 mod protocol;
 mod redis;
+mod smtp;
 mod sql;
 #[cfg(test)]
 mod tests;
@@ -52,6 +53,17 @@ pub struct Conversation {
 }
 
 impl Conversation {
+    /// A conversation that is known to be SMTP.
+    pub fn of_smtp() -> Conversation {
+        Conversation { protocol: Some(Box::<smtp::Smtp>::default()), ..Conversation::default() }
+    }
+
+    /// One with a third party's HTTP API, whose paths keep their versions, as in `/v1/charges`.
+    pub fn of_public_api() -> Conversation {
+        let protocol = Box::new(http::Http::keeping_versions());
+        Conversation { protocol: Some(protocol), ..Conversation::default() }
+    }
+
     /// Takes the bytes of one call, and tells what they complete.
     pub fn observe(&mut self, direction: Direction, bytes: &[u8]) -> Meaning {
         if self.unknown {

@@ -1,6 +1,6 @@
 //! The environment variables of all commands, and the user's files that they name.
 
-use super::layout;
+use super::{layout, trust};
 use aftermath_core::application::Application;
 use aftermath_core::cluster::{Action, ClusterSpec, RESERVED_VARS, Role};
 use aftermath_core::image::Unpacked;
@@ -46,6 +46,7 @@ pub fn common(spec: &ClusterSpec, seed: u64) -> Variables {
         if needs_alias(spec) { layout::inside(layout::HERE).into() } else { spec.folder.clone() };
     let nodes: Vec<String> = spec.nodes().map(|(name, _)| name).collect();
     let mut variables = inherited(spec);
+    variables.extend(trust::variables(spec));
     variables.extend(spec.vars.clone());
     let own = [
         ("AFTERMATH", layout::inside(layout::PROGRAM)),

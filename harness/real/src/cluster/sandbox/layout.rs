@@ -18,6 +18,8 @@ pub const PROGRAM: &str = "bin/aftermath";
 pub const FENCE_PROGRAM: &str = "bin/aftermath-fence";
 pub const FENCE_SOCKET: &str = "fence.socket";
 pub const HOSTS_FILE: &str = "etc-hosts";
+/// The folder with the authority of the run, and the certificate of its stand-ins.
+pub const TRUST: &str = "trust";
 /// The description of the cluster, for aftermath's own programs in its hosts.
 pub const DESCRIPTION: &str = "cluster.json";
 /// `$HERE`, if the scenario is directly in a folder of which each host has its own.

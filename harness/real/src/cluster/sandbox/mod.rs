@@ -12,8 +12,11 @@
 //! | `prepared` | the cache of the data folders with which servers start |
 //! | `images` | the images of a run, and the volumes that they share |
 //! | `snapshot` | the cache of the disks of nodes from images, after their first start |
+//! | `trust` | makes its programs trust the stand-ins |
+//! | `bundles` | finds the files in which those programs have their authorities |
 //! | `stop` | a run that stops at an instant, and stays for inspection |
 
+pub mod bundles;
 pub mod disk_copies;
 pub mod environment;
 pub mod exchange;
@@ -24,6 +27,7 @@ pub mod origin;
 pub mod prepared;
 pub mod snapshot;
 pub mod stop;
+pub mod trust;
 
 use crate::error::{Error, Result};
 use crate::os::guard::{Guard, remove_folder};

@@ -10,7 +10,7 @@ use aftermath_lockstep::Metering;
 pub fn metering(spec: &ClusterSpec, plan: &WorkloadPlan) -> Metering {
     // A stand-in is aftermath's own.
     let is_tested = |node: &str| {
-        spec.server_at(node).and_then(|server| server.protocol) != Some(Protocol::StandIn)
+        !spec.server_at(node).and_then(|server| server.protocol).is_some_and(Protocol::is_stand_in)
     };
     let nodes = spec.nodes().enumerate().filter(|(_, (node, _))| is_tested(node));
     let (computing, earlier) = match &plan.charging {

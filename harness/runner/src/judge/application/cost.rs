@@ -34,7 +34,7 @@ pub fn of_inputs(spec: &ClusterSpec, expectation: &Expectation) -> Option<Cost> 
         if matches!(point.action, Action::File(FileChange::Sync, _)) {
             // The disk of a stand-in is aftermath's own.
             let protocol = spec.server_at(&point.node).and_then(|server| server.protocol);
-            cost.syncs += u64::from(protocol != Some(Protocol::StandIn));
+            cost.syncs += u64::from(!protocol.is_some_and(Protocol::is_stand_in));
         }
         let to_node = point.peer.as_ref().filter(|peer| plain.nodes.contains(&peer.host));
         let Some(peer) = to_node.filter(|_| own.contains(&point.node)) else { continue };

@@ -77,6 +77,7 @@ pub fn definition(output: &Output) -> Vec<String> {
         Source::Channel(Channel::Queue(name)) => lines.push(line("queue", name)),
         Source::Keys(pattern) => lines.push(line("keys", pattern)),
         Source::Calls(pattern) => lines.push(line("calls", pattern)),
+        Source::Mails(pattern) => lines.push(line("mails", pattern)),
         Source::Files(_) | Source::Command(_) | Source::Http { .. } => {}
     }
     match &output.nodes[..] {

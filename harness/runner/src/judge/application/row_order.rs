@@ -59,9 +59,11 @@ fn has_order(source: &Source, has_parallel_nodes: bool) -> bool {
             let words = wording::words_in(query);
             !has_parallel_nodes && words.windows(2).any(|pair| pair == ["order", "by"])
         }
-        Source::Channel(_) | Source::Files(_) | Source::Command(_) | Source::Calls(_) => {
-            !has_parallel_nodes
-        }
+        Source::Channel(_)
+        | Source::Files(_)
+        | Source::Command(_)
+        | Source::Calls(_)
+        | Source::Mails(_) => !has_parallel_nodes,
     }
 }
 

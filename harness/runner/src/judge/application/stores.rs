@@ -56,7 +56,8 @@ pub fn has_data(store: &Store) -> bool {
     let in_bookkeeping_file =
         matches!(&store.source, Source::Sqlite { file, .. } if file.contains("recovery"));
     // Whatever an output reads or a third party is told counts, under any name.
-    let counts = !store.readers.is_empty() || matches!(store.source, Source::Calls(_));
+    let counts =
+        !store.readers.is_empty() || matches!(store.source, Source::Calls(_) | Source::Mails(_));
     !store.is_transit && (counts || !(is_bookkeeping(&store.name) || in_bookkeeping_file))
 }
 
@@ -99,6 +100,7 @@ pub fn describe(store: &Store) -> String {
         Source::Sqlite { file, .. } => return format!("the table `{name}` in {file}"),
         Source::Files(_) => return format!("the file `{name}`"),
         Source::Calls(_) => return format!("the calls `{name}` to {on}"),
+        Source::Mails(_) => return format!("the mails at {on}"),
         Source::Channel(Channel::Topic(_)) => "topic",
         Source::Channel(Channel::Stream(_)) => "stream",
         Source::Channel(Channel::List(_)) => "list",

@@ -3,6 +3,7 @@
 use super::{places, template};
 use crate::application_sections::{Fields, OutputTable, SOURCES};
 use crate::service::entries::Entry;
+use crate::service::stand_ins;
 use crate::values::Positive;
 use aftermath_core::application::{Compare, Output, Row, Source, View, cells};
 use aftermath_core::cluster::ClusterSpec;
@@ -126,7 +127,11 @@ fn source(
                 Some(channel) => Source::Channel(channel),
                 None if kind == "sql" => Source::Sql(text.to_string()),
                 None if kind == "keys" => Source::Keys(text.to_string()),
-                None => Source::Calls(calls(entry, text)),
+                None if kind == "mails" => Source::Mails(text.trim().to_string()),
+                None => {
+                    let pattern = stand_ins::call_pattern(text);
+                    Source::Calls(pattern.map_err(|problem| entry.error(kind, problem)).ok()?)
+                }
             };
             Some((vec![server.node], source))
         }
@@ -141,18 +146,6 @@ fn http(text: &str, spec: &ClusterSpec) -> Result<(Vec<String>, Source), Problem
     }
     let path = template::path_without_placeholders(&request.path)?;
     Ok((request.nodes, Source::Http { port: request.port, path }))
-}
-
-/// The pattern of `calls`, which is matched against a method and a path.
-fn calls(entry: &Entry, text: &str) -> String {
-    let text = text.trim();
-    let (method, path) = text.split_once(char::is_whitespace).unwrap_or(("*", text));
-    let path = path.trim_start();
-    if !path.starts_with(['/', '*']) {
-        let help = "write a method and a path, such as \"POST /charges\"; `*` matches anything";
-        entry.error("calls", Problem::new("this pattern can match no call").help(help));
-    }
-    if text == "*" { text.to_string() } else { format!("{} {path}", method.to_ascii_uppercase()) }
 }
 
 /// The nodes in whose folders files are looked for.

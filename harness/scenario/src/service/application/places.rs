@@ -32,6 +32,7 @@ fn protocols_of(kind: &str) -> (&'static [Protocol], &'static str) {
         "list" | "keys" => (&[Protocol::Redis], "redis"),
         "queue" => (&[Protocol::Amqp], "rabbitmq"),
         "calls" => (&[Protocol::StandIn], "http"),
+        "mails" => (&[Protocol::Smtp], "smtp"),
         _ => (&[Protocol::Postgres, Protocol::Mysql], "postgres"),
     }
 }

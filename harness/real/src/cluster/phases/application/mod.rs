@@ -81,6 +81,7 @@ pub fn execute(progress: &'static Progress) -> Result<()> {
     sender.send_probe()?;
     refusals::send_again(progress, &sender)?;
     settle::settle(progress)?;
+    refusals::check_trust(progress)?;
     refusals::list_refused_keys(progress)?;
     stores::list_at_end(progress)
 }

@@ -2,8 +2,11 @@
 
 use crate::cluster::node::Node;
 use crate::cluster::run::Run;
+use crate::cluster::sandbox::trust;
 use crate::cluster::threads::Lock;
+use aftermath_connectors::tls;
 use aftermath_core::application::{Application, ApplicationPlan, OutputLog, Sent};
+use aftermath_core::servers::Protocol;
 use std::collections::BTreeSet;
 use std::sync::OnceLock;
 use std::sync::atomic::AtomicBool;
@@ -94,6 +97,17 @@ impl Progress {
             self.run.nodes.iter().filter(|node| names.iter().any(|name| name == node.name()));
         let nodes: Vec<&Node> =
             if names.is_empty() { self.own_nodes().collect() } else { named.collect() };
-        nodes.iter().map(|node| format!("\n  {}", node.host.log_ending())).collect()
+        let endings = nodes.iter().map(|node| node.host.log_ending());
+        endings.chain(self.hint_about_tls()).map(|text| format!("\n  {text}")).collect()
+    }
+
+    /// What may have kept a program from talking to a stand-in.
+    fn hint_about_tls(&self) -> Option<String> {
+        let spec = &self.run.spec;
+        let mut servers = spec.roles.iter().filter_map(|role| role.server.as_ref());
+        if !tls::IS_BUILT_IN && servers.any(|server| server.protocol == Some(Protocol::Smtp)) {
+            return Some(format!("Mail with STARTTLS or on port 465 fails: {}.", tls::HOW_TO_GET));
+        }
+        trust::refusal(spec).map(|why| format!("Note that {why}."))
     }
 }

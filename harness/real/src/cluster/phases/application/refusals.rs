@@ -9,8 +9,8 @@ use super::progress::Progress;
 use super::{outputs, settle};
 use crate::cluster::builtin::requests::Delivery;
 use crate::cluster::phases::operator;
-use crate::cluster::sandbox::layout;
-use crate::error::Result;
+use crate::cluster::sandbox::{layout, trust};
+use crate::error::{Error, Result};
 use aftermath_connectors::refused_keys;
 use aftermath_core::application::Sent;
 use std::thread::sleep;
@@ -87,6 +87,15 @@ fn note(sent: &mut Sent, delivery: Delivery, now_ns: u64, was_ample: bool) {
         | Delivery::Conflict(why)
         | Delivery::Unknown(why) => Some(why),
     };
+}
+
+/// Fails if a program has refused the certificate of a stand-in. Its calls would be missing from
+/// every run, so no comparison could show that.
+pub fn check_trust(progress: &Progress) -> Result<()> {
+    match trust::refusal(&progress.run.spec) {
+        Some(why) => Err(Error::Setup(why)),
+        None => Ok(()),
+    }
 }
 
 /// Notes the calls that the stand-ins have refused in turn, because of their idempotency keys.

@@ -5,7 +5,7 @@
 //!
 //! | source | it is polled again |
 //! |---|---|
-//! | the calls to a stand-in | after the stand-in has run |
+//! | the calls and mails at a stand-in | after the stand-in has run |
 //! | files and SQLite | after any host has run, or if the last query has read the date |
 //! | a server, an HTTP request or a command | always |
 //!
@@ -82,7 +82,7 @@ fn changer_of(progress: &Progress, output: usize) -> Changer {
     }
     let output = &progress.application.outputs[output];
     match output.source {
-        Source::Calls(_) => {
+        Source::Calls(_) | Source::Mails(_) => {
             let is_stand_in = |node: &&Node| output.nodes == [node.name()];
             let stand_in = run.nodes.iter().find(is_stand_in);
             stand_in.map_or(Changer::AnyHost, |node| Changer::Host(node.host.number))

@@ -13,6 +13,7 @@
 //! | module | contents |
 //! |---|---|
 //! | `sockets` | names what a node sends and receives |
+//! | `stand_ins` | follows a connection to a stand-in, also through TLS |
 //! | `files` | names the files that it changes |
 //! | `dirty` | says where a power loss can tear a write, or keep a name without its data |
 //! | `triggers` | decides which faults start at a point |
@@ -20,11 +21,13 @@
 mod dirty;
 mod files;
 mod sockets;
+mod stand_ins;
 mod triggers;
 
 use aftermath_core::cluster::{CLIENTS, ClusterSpec};
 use aftermath_core::log_lines::LogLines;
 use aftermath_core::points::{Action, FileChange, Peer, Point, Points, Side};
+use aftermath_core::servers::Server;
 use aftermath_core::workload::{Recorded, WorkloadPlan};
 use aftermath_lockstep::{Event, Extent, Host, Reaction, Transfer};
 use dirty::DirtyFiles;
@@ -71,6 +74,8 @@ pub struct Watch {
     nodes: usize,
     /// The role of each node.
     roles: Vec<String>,
+    /// For each node, the server that it is.
+    servers: Vec<Option<Server>>,
     /// The number of the first client that only reads an output. Such reads are no steps.
     first_reader: usize,
     /// The `private` folders of all roles.
@@ -112,6 +117,7 @@ impl Watch {
         Watch {
             dirty,
             roles: spec.nodes().map(|(_, role)| role.name.clone()).collect(),
+            servers: spec.nodes().map(|(_, role)| role.server.clone()).collect(),
             log_lines: needs_log_lines.then(LogLines::default),
             first_reader: if spec.application.is_some() { nodes + 1 } else { hosts.len() },
             hosts: hosts.iter().map(|host| (host.name.clone(), host.address)).collect(),
@@ -250,7 +256,9 @@ impl Watch {
             return Reaction::GoOn;
         }
         let is_node = host < self.nodes;
-        let action = if is_node { self.sockets.name(transfer, now_ns) } else { None };
+        let accepting = if transfer.side == Side::Server { host } else { peer };
+        let server = self.servers.get(accepting).and_then(Option::as_ref);
+        let action = if is_node { self.sockets.name(transfer, server, now_ns) } else { None };
         let named_peer = Peer {
             host: self.hosts[peer].0.clone(),
             side: opposite(transfer.side),

@@ -1,7 +1,9 @@
 //! Names what a node sends and receives: by its protocol if that is known, and otherwise by size.
 
+use super::stand_ins::StandInConnection;
 use crate::cluster::protocols::{self, Conversation, Direction, Meaning};
 use aftermath_core::points::{Action, Content, Message, Side};
+use aftermath_core::servers::Server;
 use aftermath_lockstep::Transfer;
 use std::collections::BTreeMap;
 
@@ -16,6 +18,8 @@ pub struct Sockets(BTreeMap<u64, Socket>);
 #[derive(Default)]
 struct Socket {
     conversation: Conversation,
+    /// It takes the place of `conversation` at some stand-ins.
+    stand_in: Option<Box<StandInConnection>>,
     /// The size of the last send in an unknown protocol, until something is received.
     unanswered: Option<u64>,
     /// The time of the last receipt, unless something was sent since.
@@ -23,9 +27,18 @@ struct Socket {
 }
 
 impl Sockets {
-    /// What a transfer does; `None` if it is only a part of a message.
-    pub fn name(&mut self, transfer: &Transfer, now_ns: i64) -> Option<Action> {
-        let socket = self.0.entry(transfer.socket).or_default();
+    /// What a transfer does; `None` if it is only a part of a message. `server` is the one that has
+    /// accepted the connection, if a recipe has made it.
+    pub fn name(
+        &mut self,
+        transfer: &Transfer,
+        server: Option<&Server>,
+        now_ns: i64,
+    ) -> Option<Action> {
+        let socket = self.0.entry(transfer.socket).or_insert_with(|| Socket {
+            stand_in: server.and_then(StandInConnection::to).map(Box::new),
+            ..Socket::default()
+        });
         let is_sent = transfer.is_sent;
         let direction = match (transfer.side, is_sent) {
             (Side::Datagrams, true) => return Some(Action::Send(size_of(transfer))),
@@ -33,7 +46,11 @@ impl Sockets {
             (Side::Client, true) | (Side::Server, false) => Direction::ToServer,
             (Side::Client, false) | (Side::Server, true) => Direction::ToClient,
         };
-        match socket.conversation.observe(direction, &transfer.bytes) {
+        let meaning = match &mut socket.stand_in {
+            Some(connection) => connection.observe(direction, &transfer.bytes),
+            None => socket.conversation.observe(direction, &transfer.bytes),
+        };
+        match meaning {
             Meaning::Partial => None,
             Meaning::Message(name) if is_sent => Some(Action::Send(Message::Named(name))),
             Meaning::Message(name) => Some(Action::Receive(Some(name))),

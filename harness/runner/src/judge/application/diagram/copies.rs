@@ -84,6 +84,7 @@ fn writes(name: &str, source: &Source) -> bool {
         Source::Channel(
             Channel::Topic(own) | Channel::Stream(own) | Channel::List(own) | Channel::Queue(own),
         ) => APPENDS.contains(&verb) && object == own,
+        Source::Mails(_) => name == "DATA",
         Source::Sql(query) => {
             let mut words = query.split(|letter: char| !letter.is_alphanumeric() && letter != '_');
             verb == "INSERT" && !object.is_empty() && words.any(|word| word == object)
