@@ -3,6 +3,7 @@
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::fmt;
+use std::path::PathBuf;
 
 /// What a scenario says about an image.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
@@ -32,6 +33,8 @@ pub struct Unpacked {
     pub gid: u32,
     pub stop_signal: i32,
     pub has_shell: bool,
+    /// The files in which its programs have their certificate authorities.
+    pub bundles: Vec<PathBuf>,
 }
 
 /// A folder or a file that is mounted into an image.

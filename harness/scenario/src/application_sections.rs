@@ -80,7 +80,7 @@ pub struct ServerTable {
     /// The timeout for becoming ready, and for applying the schema. Default: that of the recipe, or
     /// 60 s.
     pub ready_within: Option<Positive>,
-    /// For the stand-ins `http` and `smtp`: the real names of the third party, such as
+    /// Further host names. For a stand-in they are the real names of the third party, such as
     /// "api.stripe.com". `http` then also answers over HTTPS, which needs the feature `https`.
     #[schemars(extend("uniqueItems" = true))]
     pub hosts: Vec<String>,

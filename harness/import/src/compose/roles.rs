@@ -101,6 +101,12 @@ fn role(name: &str, service: &Service, project: &Project, out: &Path) -> Result<
     };
     role.hosts.remove(&role.name);
     role.ignored = ignored(service, &role);
+    if kind == Kind::MailCatcher {
+        // The certificate of a stand-in can have only names with a domain.
+        let (kept, others) = role.hosts.into_iter().partition(|host| host.contains('.'));
+        role.hosts = kept;
+        role.ignored.extend(others.iter().map(|host| format!("the host name {host}")));
+    }
     Ok(role)
 }
 

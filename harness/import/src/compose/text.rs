@@ -26,7 +26,6 @@ http = \"POST {url}\"
 # [servers.payments]
 # use = \"http\"
 # hosts = [\"api.stripe.com\"]
-# idempotency_header = \"Idempotency-Key\"
 "
     );
     let (servers, nodes): (Vec<&Role>, Vec<&Role>) =

@@ -95,7 +95,10 @@ struct Cluster {
 
 impl Cluster {
     fn unpacked(&self) -> Result<&ClusterSpec> {
-        self.unpacked.get_or_init(|| images::unpack_all(&self.spec)).as_ref().map_err(Clone::clone)
+        self.unpacked
+            .get_or_init(|| images::unpack_all(&self.spec, sandbox::trust::is_bundle))
+            .as_ref()
+            .map_err(Clone::clone)
     }
 }
 

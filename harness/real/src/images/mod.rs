@@ -32,8 +32,9 @@ use std::io;
 use std::path::Path;
 use store::Stored;
 
-/// The same cluster, in which each role's image is unpacked.
-pub fn unpack_all(spec: &ClusterSpec) -> Result<ClusterSpec> {
+/// The same cluster, in which each role's image is unpacked. `is_bundle` tells by its path whether
+/// a file has the public certificate authorities.
+pub fn unpack_all(spec: &ClusterSpec, is_bundle: fn(&Path) -> bool) -> Result<ClusterSpec> {
     let mut unpacked = spec.clone();
     let mut found: BTreeMap<String, Stored> = BTreeMap::new();
     for role in &mut unpacked.roles {
@@ -46,7 +47,9 @@ pub fn unpack_all(spec: &ClusterSpec) -> Result<ClusterSpec> {
         if !found.contains_key(&image.reference) {
             found.insert(image.reference.clone(), find(spec, &image.reference).map_err(failed)?);
         }
-        let applied = settings::apply(&found[&image.reference], role, image).map_err(failed)?;
+        let stored = &found[&image.reference];
+        let mut applied = settings::apply(stored, role, image).map_err(failed)?;
+        applied.bundles.extend(stored.certificates.iter().filter(|path| is_bundle(path)).cloned());
         role.image.as_mut().expect("it has one").unpacked = Some(applied);
     }
     Ok(unpacked)

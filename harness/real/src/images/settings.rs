@@ -45,6 +45,7 @@ pub fn apply(stored: &Stored, role: &Role, image: &Image) -> io::Result<Unpacked
         gid: account.gid,
         stop_signal: stop_signal(stored.settings.stop_signal.as_deref())?,
         has_shell,
+        bundles: Vec::new(),
     })
 }
 

@@ -18,6 +18,7 @@ use std::sync::Mutex;
 const ROOT: &str = "root";
 const CONFIGURATION: &str = "configuration.json";
 const OWNERS: &str = "owners.json";
+const CERTIFICATES: &str = "certificates.json";
 
 /// The path of programs if an image has none, as in Docker.
 const DEFAULT_PATH: &str = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
@@ -30,6 +31,8 @@ pub struct Stored {
     pub settings: Settings,
     /// The user and the group of each folder that does not belong to root.
     pub owners: BTreeMap<String, (u32, u32)>,
+    /// The paths in the image of all files whose names say that they have certificates.
+    pub certificates: Vec<PathBuf>,
 }
 
 #[derive(Deserialize)]
@@ -90,6 +93,7 @@ impl Stored {
             digest: digest.to_string(),
             root: root_of(digest).ok()?,
             settings: configuration.config.unwrap_or_default(),
+            certificates: serde_json::from_slice(&read(CERTIFICATES)?).ok()?,
             owners: serde_json::from_slice(&read(OWNERS)?).ok()?,
         })
     }
@@ -150,7 +154,25 @@ fn fill(entry: &Path, archive: &Archive, image: &Listed, about: Configuration) -
     // The root was made before any other file, and the layers have given theirs older dates.
     let begun = fs::metadata(entry.join(ABOUT_FILE))?.mtime();
     byte_code::compile(&root, &about.config.unwrap_or_default().variables());
+    let mut certificates = Vec::new();
+    list_certificates(&root, Path::new("/"), &mut certificates)?;
+    certificates.sort();
+    fs::write(entry.join(CERTIFICATES), serde_json::to_vec(&certificates)?)?;
     fix_dates(&root, begun)
+}
+
+fn list_certificates(folder: &Path, in_image: &Path, found: &mut Vec<PathBuf>) -> io::Result<()> {
+    for entry in fs::read_dir(folder)? {
+        let entry = entry?;
+        let path = in_image.join(entry.file_name());
+        let ends_with = |ending: &&str| path.to_str().is_some_and(|path| path.ends_with(ending));
+        if entry.file_type()?.is_dir() {
+            list_certificates(&entry.path(), &path, found)?;
+        } else if [".crt", ".pem", "cacerts", "cacerts.txt"].iter().any(ends_with) {
+            found.push(path);
+        }
+    }
+    Ok(())
 }
 
 /// Gives a fixed date to all folders, and to the files that have been written since `begun`.

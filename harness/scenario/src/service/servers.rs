@@ -55,11 +55,6 @@ const KEY_GROUPS: &[KeyGroup] = &[
         protocols: &[Protocol::StandIn],
         users: "the stand-in `http`",
     },
-    KeyGroup {
-        keys: &["hosts"],
-        protocols: &[Protocol::StandIn, Protocol::Smtp],
-        users: "the stand-ins `http` and `smtp`",
-    },
 ];
 
 /// A server that has been read.
@@ -143,6 +138,7 @@ fn server(entry: &Entry, reader: &Reader, folder: &Path) -> Option<NamedServer> 
             _ => StandIn::default(),
         },
     };
+    let is_stand_in = recipe.protocol.is_some_and(Protocol::is_stand_in);
     let ready_within = table.ready_within.or(recipe.ready_within.clone().map(Spanned::into_inner));
     let data = script(&recipe.data).zip(script(&recipe.depends_on));
     let role = Role {
@@ -159,6 +155,7 @@ fn server(entry: &Entry, reader: &Reader, folder: &Path) -> Option<NamedServer> 
         ]),
         data: data.map(|(script, depends_on)| PreparedData { script, depends_on }),
         server: Some(server),
+        hosts: if is_stand_in { Vec::new() } else { images::hosts(entry.settings, &entry.path) },
         ..Role::default()
     };
     let role = with_image(role, entry, &table, reader, folder);
@@ -188,7 +185,7 @@ fn with_image(
     check_script(settings, &format!("{path}.start"));
     entry.reject("settings", "a server from an image", "pass them to its command in `start`");
     let mut server = role.server.clone().expect("it is one");
-    if server.protocol == Some(Protocol::StandIn) {
+    if server.protocol.is_some_and(Protocol::is_stand_in) {
         entry.reject("image", "a stand-in", "to run a mock of your own, write [[nodes]]");
     }
     let role = Role {

@@ -1,9 +1,9 @@
 //! Turns the file system of a host into that of its image. The agent enters the image itself, so all
 //! that it starts runs in there, and needs no program of the machine.
 
-use crate::cluster::sandbox::layout;
 use crate::cluster::sandbox::mounts::{Saved, bind, mount_overlay};
 use crate::cluster::sandbox::prepared::copy_folder;
+use crate::cluster::sandbox::{layout, trust};
 use crate::images::SHELL;
 use crate::os::installed::find_in;
 use aftermath_core::image::{Unpacked, VolumeSource, plain_words};
@@ -60,6 +60,12 @@ pub fn enter(node: &str, image: &Unpacked) -> io::Result<()> {
     write_settings(node, &hosts)?;
     for (source, target) in &sources {
         source.restore(target.as_ref())?;
+    }
+    let authority = PathBuf::from(layout::inside(layout::TRUST));
+    if authority.exists() {
+        // A volume may hide a bundle, and a link may lead nowhere.
+        let bundles = Vec::from_iter(image.bundles.iter().filter(|it| it.is_file()).cloned());
+        trust::cover(&bundles, &authority)?;
     }
     umount2(OLD_ROOT, MntFlags::MNT_DETACH)?;
     fs::remove_dir(OLD_ROOT)?;

@@ -71,6 +71,7 @@ pub fn in_image(spec: &ClusterSpec, role: &Role, image: &Unpacked, usual: &Varia
     variables.retain(|name, _| RESERVED_VARS.contains(&&**name) && named.contains(&**name));
     variables.insert("HOSTNAME".to_string(), usual["NAME"].clone());
     variables.extend(image.variables.clone());
+    variables.extend(trust::variables(spec));
     variables.extend(spec.vars.clone().into_iter().filter(|(name, _)| name != "PATH"));
     variables.extend(role.variables.clone());
     variables
