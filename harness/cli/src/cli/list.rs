@@ -1,9 +1,10 @@
 //! `aftermath list`: everything that can be named in a scenario, from the lists themselves, and
-//! what this machine lacks.
+//! what this machine lacks and has cached.
 
 use super::args::{ListArgs, What};
+use super::cache;
 use super::exit::Exit;
-use super::output::{UsageError, print_all, print_data, wrong};
+use super::output::{UsageError, harmless, print_all, print_data, wrong};
 use crate::baseline;
 use aftermath_core::Registry;
 use aftermath_core::faults::{self, FaultEntry};
@@ -23,6 +24,14 @@ use std::path::Path;
 
 /// Prints the lists.
 pub fn list(args: &ListArgs, registry: &Registry) -> Result<Exit, UsageError> {
+    if args.clear {
+        if args.what != Some(What::Cache) || args.key.is_some() {
+            return Err(wrong(
+                "only the whole cache can be cleared: `aftermath list cache --clear`",
+            ));
+        }
+        return Ok(print_all(&cache::clear().map_err(wrong)?));
+    }
     if let Some(wanted) = &args.key {
         let found = match args.what {
             Some(What::Keys) => help::find(wanted, &Schema::new(registry))
@@ -44,6 +53,9 @@ pub fn list(args: &ListArgs, registry: &Registry) -> Result<Exit, UsageError> {
     }
     if args.what == Some(What::Machine) {
         return Ok(print_all(&machine(registry)?));
+    }
+    if args.what == Some(What::Cache) {
+        return Ok(print_all(&harmless(&cache::describe())));
     }
     let text = text(args.what, std::io::stdout().is_terminal(), registry);
     Ok(print_all(&format!("{}\n", text.trim_end())))
@@ -129,8 +141,8 @@ fn listed(what: What, registry: &Registry) -> String {
             let lines = keys.iter().map(KeyHelp::to_string);
             section("Keys of a scenario: N is a number, NAME a name", lines.collect())
         }
-        // It starts processes and can fail, so it is no part of `all`.
-        What::Machine => String::new(),
+        // These differ between machines, so they are no part of `all`.
+        What::Machine | What::Cache => String::new(),
         What::All => {
             let lists = What::value_variants().iter().filter(|list| **list != What::All);
             lists.map(|list| listed(*list, registry)).collect()

@@ -3,6 +3,7 @@
 mod archive;
 mod args;
 mod axes;
+mod cache;
 mod campaign;
 mod charges;
 mod check;

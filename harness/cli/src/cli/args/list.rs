@@ -11,6 +11,9 @@ pub struct ListArgs {
     /// Only this key and the keys below it (timing.interval, faults), or the recipe of this server
     #[arg(value_name = "KEY")]
     pub key: Option<String>,
+    /// With `cache`: remove all its entries
+    #[arg(long)]
+    pub clear: bool,
 }
 
 /// The lists. Their doc comments are the descriptions in `--help` and in the index.
@@ -44,6 +47,8 @@ pub enum What {
     All,
     /// What this machine lacks for a sweep, with the remedies
     Machine,
+    /// The unpacked images and prepared data on this machine
+    Cache,
 }
 
 /// Below `aftermath list --help`.
@@ -54,4 +59,5 @@ Examples:
   aftermath list keys timing.interval
   aftermath list servers postgres > my-postgres.toml
   aftermath list machine       whether this machine can sweep
+  aftermath list cache --clear
   aftermath list all | grep heartbeat";
