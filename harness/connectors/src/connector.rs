@@ -2,6 +2,9 @@
 
 use aftermath_core::application::{Destination, Message, Reading, Row, Source, Store};
 use aftermath_core::servers::Holdings;
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::time::Duration;
 use std::{fmt, io};
@@ -46,6 +49,25 @@ impl From<SendError> for io::Error {
     }
 }
 
+/// What later requests can use of a response. The default stands for a request that got no response.
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+pub struct Reply {
+    pub status: u16,
+    /// The header `Location`, without its scheme and host. An application often names its public ones.
+    pub location: Option<String>,
+    pub fields: BTreeMap<String, Value>,
+    /// The cookies that it sets. One that it removes is empty.
+    pub cookies: BTreeMap<String, String>,
+}
+
+impl Reply {
+    /// Adds a later reply, whose fields and cookies replace those of the same names.
+    pub fn add(&mut self, later: Reply) {
+        self.fields.extend(later.fields);
+        self.cookies.extend(later.cookies);
+    }
+}
+
 /// The error of a connector that is given another kind of input than its own.
 pub fn cannot_take(destination: &Destination) -> SendError {
     SendError::Rejected(format!("this server cannot take {destination:?}"))
@@ -84,6 +106,15 @@ pub trait Connector {
     /// Sends a message once, and waits for its acknowledgement.
     fn send(&mut self, destination: &Destination, _message: &Message) -> Result<(), SendError> {
         Err(cannot_take(destination))
+    }
+
+    /// As `send`, for a request of a flow or a login.
+    fn send_for_reply(
+        &mut self,
+        destination: &Destination,
+        message: &Message,
+    ) -> (Result<(), SendError>, Reply) {
+        (self.send(destination, message), Reply::default())
     }
 
     /// Returns all rows that an output has now, in their order, and changes nothing that the

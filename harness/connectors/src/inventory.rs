@@ -157,6 +157,7 @@ fn is_input(application: &Application, store: &Store) -> bool {
             let first = application.messages.iter().find(|message| message.input == number);
             first.is_some_and(|message| input.nodes == store.nodes && names(&message.body, store))
         }
+        Destination::File(file) => store.source == Source::Files(ids::without_ids(file)),
         Destination::Http { .. } => false,
     })
 }

@@ -15,13 +15,14 @@
 //! | `smtp` | the stand-in for a mail server |
 //! | `stand_ins`, `listeners`, `journal` | the ports, the threads and the file of a stand-in |
 //! | `tls` | the certificates and the encrypted connections of stand-ins |
-//! | `command`, `files` | scripts, and files as outputs |
+//! | `command`, `append`, `files` | scripts, files as inputs, and files as outputs |
 //! | `inventory` | the list of all places that have data |
 //! | `rows`, `delimited` | how records and CSV files become rows |
 //! | `net`, `session` | sockets, and connections that stay open |
 //! | `pattern`, `ids` | patterns with `*`, and names without their generated ids |
 #![cfg(target_os = "linux")]
 
+mod append;
 mod brokers;
 mod command;
 mod connector;
@@ -43,7 +44,8 @@ mod sql;
 mod stand_ins;
 pub mod tls;
 
-pub use connector::{Connector, Context, SendError, Skips};
+pub use connector::{Connector, Context, Reply, SendError, Skips};
+pub use http::blanks::Known;
 pub use http::errors::{OrderedError, refused_keys};
 pub use http::stand_in::serve_stand_in;
 pub use inventory::inventory;
@@ -76,6 +78,7 @@ pub fn for_input(input: &Input, server: Option<&Server>, context: &Context) -> B
             Box::new(http::client::Client::new(&input.nodes, *port, context))
         }
         Destination::Command(_) => Box::new(command::Scripts::new(context)),
+        Destination::File(file) => Box::new(append::Appender::new(file, context)),
         Destination::Channel(_) | Destination::Sql => to_first_node(&input.nodes, server, context),
     }
 }

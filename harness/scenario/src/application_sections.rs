@@ -11,7 +11,8 @@ use smart_default::SmartDefault;
 use std::borrow::Cow;
 
 /// The keys of `[inputs.NAME]`, of which exactly one says where the messages go.
-pub const DESTINATIONS: &[&str] = &["http", "topic", "stream", "list", "queue", "sql", "command"];
+pub const DESTINATIONS: &[&str] =
+    &["http", "topic", "stream", "list", "queue", "sql", "command", "flow", "append"];
 
 /// The keys of `[outputs.NAME]`, of which exactly one says where the rows are read.
 pub const SOURCES: &[&str] = &[
@@ -111,6 +112,13 @@ pub struct ServerTable {
 pub struct InputTable {
     /// Sends each row as a request to a role or a node: "POST http://api:8000/orders/{n}".
     pub http: Option<String>,
+    /// Sends each row as several requests, each a text like that of `http` or a table. After the
+    /// first, a path is enough. They keep cookies, and can use `{reply.id}` from the previous reply,
+    /// `{reply1.id}` from the first, and `{cookie.NAME}`.
+    pub flow: Vec<RequestEntry>,
+    /// One request or a list of them, which are made before the inputs and once for each user. The
+    /// requests of `http` or `flow` get its cookies, and can use its fields as `{login.token}`.
+    pub login: Option<Requests>,
     /// Sends each row to this topic of Kafka.
     pub topic: Option<String>,
     /// Sends each row to this stream of Redis, or to this subject of NATS.
@@ -124,6 +132,8 @@ pub struct InputTable {
     /// Runs this script for each row, with the body on stdin and each column in a variable such as
     /// `INPUT_N`.
     pub command: Option<String>,
+    /// Appends each row as a line to this file, whose path starts with `$RUN/`.
+    pub append: Option<String>,
     /// The server that takes the input. Default: the only one that fits.
     pub on: Option<String>,
     /// A file of CSV or JSON Lines that has the rows. Default: the rows are generated.
@@ -136,6 +146,8 @@ pub struct InputTable {
     /// The body of each message: a text, or a table that is sent as JSON. Default: the row as a JSON
     /// object.
     pub body: Option<Body>,
+    /// The fields of a URL-encoded form, which a request has instead of a `body`.
+    pub form: Option<Fields>,
     /// The key of each Kafka record, such as "{customer}". Default: none.
     pub key: Option<String>,
     /// The headers of each request or record. A request has `Idempotency-Key` and `Content-Type` by
@@ -150,6 +162,39 @@ pub struct InputTable {
     /// Whether a message is retried if its outcome is unknown, as after a timeout.
     #[default = true]
     pub resend: bool,
+}
+
+/// One request, or a list of them.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+#[serde(untagged)]
+#[schemars(inline)]
+pub enum Requests {
+    Many(Vec<RequestEntry>),
+    One(RequestEntry),
+}
+
+/// A method and a URL, or a table that has them.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+#[serde(untagged)]
+#[schemars(inline)]
+pub enum RequestEntry {
+    Url(String),
+    Table(Box<RequestTable>),
+}
+
+#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(default)]
+pub struct RequestTable {
+    /// The method and the URL. A mere path is at the host of the request before it.
+    #[schemars(required, example = &"POST http://api:8000/carts")]
+    pub http: Option<String>,
+    /// A text, or a table that is sent as JSON. Default: the row as a JSON object, and nothing in a
+    /// login.
+    pub body: Option<Body>,
+    /// The fields of a URL-encoded form, instead of a `body`.
+    pub form: Option<Fields>,
+    /// Its headers. Those of a flow also have the `headers` of their input.
+    pub headers: Fields,
 }
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]

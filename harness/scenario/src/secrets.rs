@@ -4,6 +4,7 @@
 //! the password in a URL. Under that name it is always masked. In other text it is masked only if it
 //! is distinctive, since masking the password "app" would garble every log.
 
+mod flows;
 mod stand_ins;
 
 use crate::config::ServiceConfig;
@@ -174,6 +175,9 @@ impl Secrets {
                 secrets.add_named(name, value);
             }
         }
+        if let Some(application) = &spec.application {
+            secrets.add_flows(application);
+        }
         let scripts = scripts(spec);
         for script in &scripts {
             secrets.add_within(script);
@@ -229,13 +233,13 @@ impl Secrets {
     pub fn mask_setting(path: &str, value: &str) -> String {
         let mut secrets = Secrets::default();
         secrets.add_within(value);
-        secrets.mask_named(name_in(path), value)
+        secrets.mask_named(name_in(path, value), value)
     }
 
     /// The masked text of the value at a path of a scenario; `None` if it has no secret.
     pub(crate) fn masked(&self, path: &str, value: &Value) -> Option<String> {
         let text = plain(value);
-        Some(self.mask_named(name_in(path), &text)).filter(|masked| *masked != text)
+        Some(self.mask_named(name_in(path, &text), &text)).filter(|masked| *masked != text)
     }
 
     fn add_named(&mut self, name: &str, value: &str) {
@@ -296,11 +300,15 @@ impl Secrets {
 }
 
 /// The name that a user has given to the value at a path of a scenario; empty for a key of aftermath.
-fn name_in(path: &str) -> &str {
+fn name_in<'p>(path: &'p str, value: &str) -> &'p str {
     let parts: Vec<&str> = path.splitn(4, '.').collect();
     match parts[..] {
         ["vars", name] | ["servers", _, "settings", name] | ["inputs", _, "headers", name] => name,
         ["nodes" | "servers", _, "vars", name] => name,
+        ["inputs", input, ..] => {
+            let below = path.strip_prefix(&format!("inputs.{input}."));
+            below.and_then(|below| flows::name_in(below, value)).unwrap_or_default()
+        }
         _ => "",
     }
 }
@@ -328,6 +336,7 @@ fn scripts(spec: &ClusterSpec) -> Vec<&String> {
 fn is_secret(name: &str, value: &str) -> bool {
     (is_secret_name(name) || is_credential(name, value))
         && !NO_SECRETS.contains(&value.to_lowercase().as_str())
+        && !flows::is_known_late(value)
 }
 
 /// Whether a value under a name such as `OPENAI_KEY` looks like the key of an account. The name

@@ -4,8 +4,9 @@
 //! the outcome of that request would be unknown although no fault was injected.
 
 use super::pages::{self, Page};
+use super::reply;
 use super::wire::{self, Headers};
-use crate::connector::{Connector, Context, SendError, cannot_show, cannot_take};
+use crate::connector::{Connector, Context, Reply, SendError, cannot_show, cannot_take};
 use crate::net;
 use aftermath_core::application::cells::is_beside;
 use aftermath_core::application::{Destination, Message, Reading, Row, Source};
@@ -34,8 +35,7 @@ pub struct Client {
 struct Response {
     status: u16,
     body: Vec<u8>,
-    /// Its header `Link`.
-    link: Option<String>,
+    headers: Headers,
 }
 
 impl Client {
@@ -68,7 +68,10 @@ impl Client {
         let request = Message { path: path.to_string(), headers, ..Message::default() };
         let response = self.exchange(node, "GET", &request)?;
         match response.status {
-            200..300 => Ok(Page { body: response.body, link: response.link }),
+            200..300 => {
+                let link = response.headers.get("link").map(String::from);
+                Ok(Page { body: response.body, link })
+            }
             _ => Err(SendError::Rejected(response.describe())),
         }
     }
@@ -98,18 +101,24 @@ impl Connector for Client {
         let Destination::Http { method, .. } = destination else {
             return Err(cannot_take(destination));
         };
-        self.at_node(|client, node| {
+        self.at_node(|client, node| client.exchange(node, method, message)?.outcome())
+    }
+
+    fn send_for_reply(
+        &mut self,
+        destination: &Destination,
+        message: &Message,
+    ) -> (Result<(), SendError>, Reply) {
+        let mut reply = Reply::default();
+        let Destination::Http { method, .. } = destination else {
+            return (Err(cannot_take(destination)), reply);
+        };
+        let outcome = self.at_node(|client, node| {
             let response = client.exchange(node, method, message)?;
-            match response.status {
-                // These two ask for the same request at another address, so it has had no effect.
-                307 | 308 => Err(SendError::NotDelivered(response.describe())),
-                200..400 => Ok(()),
-                408 | 425 | 429 => Err(SendError::Unknown(response.describe())),
-                409 | 423 => Err(SendError::Conflict(response.describe())),
-                400..500 => Err(SendError::Rejected(response.describe())),
-                _ => Err(SendError::Unknown(response.describe())),
-            }
-        })
+            reply = reply::of(response.status, &response.headers, &response.body);
+            response.outcome()
+        });
+        (outcome, reply)
     }
 
     fn read(&mut self, source: &Source) -> io::Result<Vec<Row>> {
@@ -127,6 +136,19 @@ impl Connector for Client {
 }
 
 impl Response {
+    /// What it means for the input that it answers.
+    fn outcome(&self) -> Result<(), SendError> {
+        match self.status {
+            // These two ask for the same request at another address, so it has had no effect.
+            307 | 308 => Err(SendError::NotDelivered(self.describe())),
+            200..400 => Ok(()),
+            408 | 425 | 429 => Err(SendError::Unknown(self.describe())),
+            409 | 423 => Err(SendError::Conflict(self.describe())),
+            400..500 => Err(SendError::Rejected(self.describe())),
+            _ => Err(SendError::Unknown(self.describe())),
+        }
+    }
+
     /// The status and the start of the body, on one line.
     fn describe(&self) -> String {
         let body = String::from_utf8_lossy(&self.body);
@@ -168,15 +190,15 @@ fn read_response(reader: &mut impl BufRead, method: &str) -> io::Result<Response
         if status < 200 {
             continue;
         }
-        if !wire::has_body(method, status) {
-            return Ok(Response { status, body: Vec::new(), link: None });
-        }
         let headers = Headers::new(parsed.headers);
+        if !wire::has_body(method, status) {
+            return Ok(Response { status, body: Vec::new(), headers });
+        }
         let body = match wire::read_body(reader, &headers)? {
             Some(body) => body,
             None => read_until_closed(reader)?,
         };
-        return Ok(Response { status, body, link: headers.get("link").map(String::from) });
+        return Ok(Response { status, body, headers });
     }
 }
 

@@ -25,6 +25,12 @@ impl Headers {
         header.map(|(_, value)| value.as_str())
     }
 
+    /// The values of a header that may come several times.
+    pub fn all(&self, name: &str) -> impl Iterator<Item = &str> {
+        let headers = self.0.iter().filter(|(own_name, _)| own_name.eq_ignore_ascii_case(name));
+        headers.map(|(_, value)| value.as_str())
+    }
+
     /// Whether the value of a header has a word in small letters, in whatever case it is written.
     pub fn mentions(&self, name: &str, word: &str) -> bool {
         self.get(name).is_some_and(|value| value.to_ascii_lowercase().contains(word))

@@ -4,6 +4,7 @@
 //! | module | contents |
 //! |---|---|
 //! | this file | the inputs and outputs as a scenario describes them |
+//! | `flows` | inputs that depend on a login and on earlier replies |
 //! | `cells` | how a record becomes the cells of a row |
 //! | `rows` | the rows of an output, and the part of them that is compared |
 //! | `masks` | the generated parts of a cell |
@@ -12,6 +13,7 @@
 //! | `run` | the plan of one run, and what it observed |
 
 pub mod cells;
+mod flows;
 pub mod lists;
 pub mod masks;
 mod rows;
@@ -19,6 +21,7 @@ mod run;
 mod stores;
 
 pub use cells::Row;
+pub use flows::{Blank, FlowPart, Login};
 pub use rows::{Generated, View, counted, sum};
 pub use run::{
     ApplicationPlan, Change, Goal, Observation, OutputLog, Overlapped, PlannedSend, Reading,
@@ -40,11 +43,12 @@ pub const MESSAGES_MAX: usize = 10_000;
 pub const CLIENT_SCRIPT: &str = r#"exec "$AFTERMATH" application-client"#;
 
 /// The tables `[inputs]` and `[outputs]`, with their defaults filled in.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct Application {
     pub inputs: Vec<Input>,
     /// The messages of all inputs, in the order in which they are due. There is at least one.
     pub messages: Vec<Message>,
+    pub logins: Vec<Login>,
     /// There are none if they are to be discovered.
     pub outputs: Vec<Output>,
 }
@@ -58,7 +62,7 @@ impl Application {
 
     /// When the last message before the probe is due.
     pub fn last_input_ns(&self) -> Nanos {
-        self.messages.iter().rev().nth(1).map_or(0, |message| message.due_ns)
+        self.load().last().map_or(0, |message| message.due_ns)
     }
 
     /// The number of its clients.
@@ -83,7 +87,7 @@ impl Application {
     }
 }
 
-/// One table of `[inputs]`.
+/// One table of `[inputs]`, or one request of its flow or its login.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Input {
     pub name: String,
@@ -106,6 +110,8 @@ pub enum Destination {
     Sql,
     /// A script that gets the body on stdin, and succeeds if the message was accepted.
     Command(String),
+    /// A file below `$RUN/`, to which each body is appended as a line.
+    File(String),
 }
 
 /// A place in a broker that takes and holds records.
@@ -137,6 +143,9 @@ pub struct Message {
     /// The headers of a request or a record. A command gets them as environment variables.
     pub headers: BTreeMap<String, String>,
     pub body: String,
+    /// It is set for a request that has a login, or is part of a flow.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub flow: Option<FlowPart>,
 }
 
 /// One table of `[outputs]`.

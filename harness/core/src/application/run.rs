@@ -14,6 +14,7 @@ pub struct ApplicationPlan {
     /// The messages of the load, in their order. Each waits for the outcome of the one before it.
     pub sends: Vec<PlannedSend>,
     /// The message that is sent when all faults have healed, to show that the application works again.
+    /// If it ends a flow, the last of `sends` [wait with it](super::Application::probe_length).
     pub probe: Option<PlannedSend>,
     /// The messages that a reference run sends after the probe, as another run has sent them again.
     pub late: Vec<PlannedSend>,
@@ -109,6 +110,8 @@ pub struct Overlapped {
     pub held: usize,
     /// It equals `held` for a copy.
     pub rival: usize,
+    /// The number of earlier requests of the rival's flow that had to be sent with it.
+    pub lead: usize,
     /// Whether `held` had its answer by then, so that its work went on in the background.
     pub was_answered: bool,
     /// Whether the rival was refused so far ahead of its turn, and was sent again in its turn.

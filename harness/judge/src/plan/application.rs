@@ -123,7 +123,13 @@ pub fn reference(
             own.late = own.sends.extract_if(.., |send| late.contains(&send.message)).collect();
         }
         Variation::Requeued(copies, message) => {
-            requeue(&mut own.sends, *message);
+            // The later requests of its flow stay behind it, and the last flow stays last.
+            let load = &mut own.sends[..application.load().len()];
+            for moved in *message..load.len() {
+                if moved == *message || application.is_same_flow(moved, *message) {
+                    requeue(load, moved);
+                }
+            }
             set_copies(own, copies);
         }
         Variation::Serial(copies, order) => {

@@ -21,6 +21,7 @@
 //! | `faults/` | injects and heals faults |
 //! | `validity` | finds signs that a run has tested less than it seems to |
 //! | `run` | the state that the threads of the controller share |
+//! | `tokens` | masks the tokens that the logins of an application got |
 //! | `agent/` | the inside of a host |
 //! | `builtin/` | aftermath's own programs inside hosts, such as the client of an application |
 //! | `node/`, `client/` | the controller's side of a node and of a client |
@@ -49,6 +50,7 @@ mod reference_cache;
 mod run;
 pub mod sandbox;
 mod threads;
+mod tokens;
 mod validity;
 mod virtual_time;
 

@@ -10,6 +10,7 @@ use super::node::Node;
 use super::node::instance::PROBE_TIMEOUT;
 use super::node::leaders::{Interest, Leaders};
 use super::threads::{Lock, poll_until};
+use super::tokens::Tokens;
 use crate::error::{Error, Result};
 use aftermath_core::check::{Generator, Operation};
 use aftermath_core::cluster::{ClusterSpec, Control};
@@ -41,6 +42,7 @@ pub struct Run {
     pub cpu_before_load_ns: OnceLock<u64>,
     /// Set in an application. It sends the other input of the `overlap` with this number.
     pub send_rival: OnceLock<SendRival>,
+    pub tokens: Tokens,
     /// Set when the run has finished, or at the first error in any thread.
     pub ending: OnceLock<Result<()>>,
 }

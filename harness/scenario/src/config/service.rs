@@ -130,7 +130,8 @@ impl ServiceConfig {
             return;
         };
         workload.length_ns += by_ns;
-        for (number, input) in application.inputs.iter().enumerate() {
+        // The requests of a flow share their table, whose `start` is that of the first.
+        for (number, input) in application.inputs.iter().enumerate().rev() {
             let first = application.messages.iter().find(|message| message.input == number);
             let table = Arc::make_mut(source).inputs.get_mut(&input.name);
             if let (Some(first), Some(Value::Object(table))) = (first, table) {

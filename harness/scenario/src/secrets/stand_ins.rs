@@ -90,7 +90,7 @@ impl Secrets {
 
     /// The same for the value at a path of a scenario, such as `vars.PASSWORD`.
     pub(crate) fn replace_in_setting(&self, path: &str, value: &str) -> String {
-        self.replace_in_variable(name_in(path), value)
+        self.replace_in_variable(name_in(path, value), value)
     }
 }
 

@@ -12,8 +12,10 @@ use std::cell::Cell;
 use std::path::Path;
 
 /// The keys whose tables the schema leaves unchecked.
-const FREE_TABLES: [&str; 8] =
-    ["vars", "settings", "reply", "routes", "values", "body", "headers", "rows"];
+const FREE_TABLES: [&str; 11] = [
+    "vars", "settings", "reply", "routes", "values", "flow", "login", "body", "form", "headers",
+    "rows",
+];
 
 /// One entry, such as `[inputs.orders]`. It remembers whether an error was reported in it.
 pub struct Entry<'a> {
@@ -81,7 +83,8 @@ impl<'a> Entry<'a> {
         (!self.has_error.get()).then_some(result)
     }
 
-    /// The one key among `kinds` that it has, with its text. `noun` is "input" or "output".
+    /// The one key among `kinds` that it has, with its text, which a list lacks. `noun` is
+    /// "input" or "output".
     pub fn kind(&self, kinds: &[&str], noun: &str) -> Option<(&str, &str)> {
         let mut found = self.keys.iter().filter(|(key, _)| kinds.contains(&key.as_str()));
         let Some((kind, value)) = found.next() else {
@@ -95,7 +98,10 @@ impl<'a> Entry<'a> {
             self.key_error(other, problem.help(help));
             return None;
         }
-        Some((kind, self.text(kind, value.as_str()?)?))
+        match value.as_str() {
+            Some(text) => Some((kind, self.text(kind, text)?)),
+            None => Some((kind, "")),
+        }
     }
 
     /// The text of a key, unless it is empty or no program could take it.

@@ -45,7 +45,8 @@ impl<'a> Inputs<'a> {
         let first_ns: BTreeMap<Option<&str>, Nanos> =
             attempts.map(|attempt| (attempt.call.value.as_text(), attempt.invoked_ns)).collect();
         let sent_ns = |message: &Message| first_ns.get(&Some(&*message.id)).copied();
-        let words: Vec<BTreeSet<Word>> = messages.iter().map(words_of).collect();
+        let words: Vec<BTreeSet<Word>> =
+            (0..messages.len()).map(|it| words_with_flow(own, it)).collect();
         let mut inputs = Inputs {
             application,
             sent_ns: messages.iter().map(|it| sent_ns(it).unwrap_or(it.due_ns)).collect(),
@@ -104,21 +105,24 @@ impl<'a> Inputs<'a> {
             && match input.destination {
                 Destination::Http { .. } => true,
                 Destination::Command(_) => gets_requests,
-                Destination::Channel(_) | Destination::Sql => false,
+                Destination::Channel(_) | Destination::Sql | Destination::File(_) => false,
             }
     }
 
     /// The ids of the later messages that are to overlap with this one.
     pub fn rivals(&self, held: usize) -> Vec<&'a str> {
-        let messages = self.application.map_or(&[][..], |application| &application.messages);
-        let mut rivals = Vec::from_iter(Some(held + 1).filter(|next| *next < messages.len()));
+        let Some(application) = self.application else { return Vec::new() };
+        let messages = &application.messages;
+        let candidates =
+            (held + 1..messages.len()).filter(|later| application.may_overlap(held, *later));
+        let mut rivals = Vec::from_iter(candidates.clone().next());
         let mut unmet = self.values[held].clone();
         while rivals.len() <= RELATED_MAX
             && let Some(last) = rivals.last()
         {
             unmet.retain(|word| !self.has(*last, held, word));
             let shared = |later: usize| unmet.iter().filter(|it| self.has(later, held, it)).count();
-            let later = (held + 1..messages.len()).filter(|later| shared(*later) > 0);
+            let later = candidates.clone().filter(|later| shared(*later) > 0);
             let Some(best) = later.max_by_key(|later| (shared(*later), Reverse(*later))) else {
                 break;
             };
@@ -137,6 +141,20 @@ impl<'a> Inputs<'a> {
         word.0 != Some("n")
             && self.values[message].iter().any(|it| it.1 == word.1 && it.0 != Some("n"))
     }
+}
+
+/// The words of a message, with those of its login and of the requests before it. A request such as
+/// `POST /carts/{reply.id}/pay` says nothing itself about its user or its items.
+fn words_with_flow(application: &Application, message: usize) -> BTreeSet<Word<'_>> {
+    let own = &application.messages[message];
+    let mut words = words_of(own);
+    for earlier in application.earlier_in_flow(message) {
+        words.extend(words_of(&application.messages[earlier]));
+    }
+    if let Some(login) = own.flow.as_ref().and_then(|part| part.login) {
+        words.extend(application.logins[login].requests.iter().flat_map(words_of));
+    }
+    words
 }
 
 fn words_of(message: &Message) -> BTreeSet<Word<'_>> {
@@ -176,7 +194,7 @@ mod tests {
             ..Message::default()
         };
         let messages = (0..).zip(sends).map(message).collect();
-        Application { inputs: vec![input; 2], messages, outputs: Vec::new() }
+        Application { inputs: vec![input; 2], messages, ..Application::default() }
     }
 
     fn followed(application: &Application, by: Follower) -> Vec<Nanos> {

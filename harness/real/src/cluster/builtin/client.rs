@@ -4,9 +4,7 @@
 use super::description;
 use super::requests::{Delivery, NewRows, Request, TIMEOUT};
 use crate::cluster::client::answer::GREETING;
-use aftermath_connectors::{
-    Connector, SendError, Skips, for_input, for_output, inventory, to_server,
-};
+use aftermath_connectors::{Connector, Skips, for_input, for_output, inventory, to_server};
 use aftermath_core::application::{Application, Row, Source, View, counted};
 use aftermath_core::cluster::ClusterSpec;
 use aftermath_core::servers::{Holdings, Protocol, Server};
@@ -85,6 +83,12 @@ impl<'a> Client<'a> {
             Request::Send { message, is_redelivery } => {
                 serde_json::to_string(&self.send(message, is_redelivery))?
             }
+            Request::Exchange(message) => {
+                let destination = &self.application.inputs[message.input].destination;
+                let (outcome, reply) =
+                    self.inputs[message.input].send_for_reply(destination, &message);
+                serde_json::to_string(&(Delivery::from(outcome), reply))?
+            }
             Request::UseOtherNodes => {
                 self.use_other_nodes();
                 serde_json::to_string(&())?
@@ -112,13 +116,7 @@ impl<'a> Client<'a> {
         if is_redelivery && protocol == Some(Protocol::Nats) {
             message.id += "-again";
         }
-        match self.inputs[message.input].send(&input.destination, &message) {
-            Ok(()) => Delivery::Acknowledged,
-            Err(SendError::NotDelivered(why)) => Delivery::NotDelivered(why),
-            Err(SendError::Rejected(why)) => Delivery::Rejected(why),
-            Err(SendError::Conflict(why)) => Delivery::Conflict(why),
-            Err(SendError::Unknown(why)) => Delivery::Unknown(why),
-        }
+        self.inputs[message.input].send(&input.destination, &message).into()
     }
 
     fn use_other_nodes(&mut self) {

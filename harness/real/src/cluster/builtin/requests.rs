@@ -1,7 +1,8 @@
 //! What the controller asks of the client of an application, and what it gets back. Both travel as
 //! JSON in the `value` of the ordinary client protocol.
 
-use aftermath_core::application::Row;
+use aftermath_connectors::SendError;
+use aftermath_core::application::{Message, Row};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
@@ -9,12 +10,15 @@ use std::time::Duration;
 pub const TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Each request names the type of its answer. Inputs, messages and outputs are given by their index.
-#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 pub enum Request {
     /// Checks that the destination of an input can be reached. The answer is `()`.
     Ping { input: usize },
     /// Makes one attempt. The answer is a [`Delivery`].
     Send { message: usize, is_redelivery: bool },
+    /// The same for a request of a flow or a login, with its blanks filled in. The answer is a
+    /// [`Delivery`] and a `Reply`.
+    Exchange(Box<Message>),
     /// Lets each input try its second node first from now on. The answer is `()`.
     UseOtherNodes,
     /// Compares an output with the last read. The answer is `None` if nothing has changed, and
@@ -46,4 +50,29 @@ pub enum Delivery {
     Rejected(String),
     Conflict(String),
     Unknown(String),
+}
+
+impl Delivery {
+    /// Why the message was not acknowledged.
+    pub fn error_mut(&mut self) -> Option<&mut String> {
+        match self {
+            Delivery::Acknowledged => None,
+            Delivery::NotDelivered(why)
+            | Delivery::Rejected(why)
+            | Delivery::Conflict(why)
+            | Delivery::Unknown(why) => Some(why),
+        }
+    }
+}
+
+impl From<Result<(), SendError>> for Delivery {
+    fn from(outcome: Result<(), SendError>) -> Delivery {
+        match outcome {
+            Ok(()) => Delivery::Acknowledged,
+            Err(SendError::NotDelivered(why)) => Delivery::NotDelivered(why),
+            Err(SendError::Rejected(why)) => Delivery::Rejected(why),
+            Err(SendError::Conflict(why)) => Delivery::Conflict(why),
+            Err(SendError::Unknown(why)) => Delivery::Unknown(why),
+        }
+    }
 }

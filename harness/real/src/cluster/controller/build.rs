@@ -65,6 +65,7 @@ pub fn build(spec: &ClusterSpec, plan: WorkloadPlan) -> io::Result<Run> {
         is_waiting_out: Default::default(),
         cpu_before_load_ns: Default::default(),
         send_rival: Default::default(),
+        tokens: Default::default(),
         ending: Default::default(),
     })
 }

@@ -148,6 +148,7 @@ fn control(spec: &ClusterSpec, plan: WorkloadPlan, purpose: Purpose) -> io::Resu
     let busy = begun.elapsed();
     let mut recorded = collect(run, &delays);
     recorded.impossible = error.map(|error| run.without_folder(&error.to_string()));
+    run.tokens.mask_result(&mut recorded)?;
     exchange::write_response(Response { recorded, busy, controls: run.controls.lock().clone() })
 }
 

@@ -14,7 +14,7 @@ use super::mentions::Mentions;
 use super::references::final_rows;
 use super::stores;
 use crate::plan::application::Variation;
-use aftermath_core::application::{Compare, Row, Store, View, cells, counted};
+use aftermath_core::application::{Application, Compare, Row, Store, View, cells, counted};
 use aftermath_core::workload::Recorded;
 use aftermath_record::words::{list, plural};
 use aftermath_systems::protocol::{Nanos, SECOND};
@@ -64,12 +64,27 @@ pub fn blind_spot(comparison: &Comparison, is_deterministic: bool) -> Option<Str
     let mut control = check.control(&unseen);
     if let (Control::Shows, [_, .., last]) = (&control, &unseen[..]) {
         control = check.control(&[*last]);
+        // Each request of a flow has its own route, so one that shows says nothing about the others.
+        for message in last_of_each_request(comparison.application, &unseen) {
+            if message != *last && !matches!(control, Control::Blind(_)) {
+                control = check.control(&[message]);
+            }
+        }
     }
     if !matches!(control, Control::Blind(_)) {
         let passing = with(&traces, Trace::Passing);
         control = check.control(&passing[..passing.len().min(1)]);
     }
     if let Control::Blind(why) = control { Some(why) } else { None }
+}
+
+/// Of these messages, the last one for each request of a flow.
+fn last_of_each_request(application: &Application, messages: &[usize]) -> Vec<usize> {
+    let mut last = BTreeMap::new();
+    for message in messages.iter().filter(|it| application.messages[**it].is_one_of_several()) {
+        last.insert(application.messages[*message].input, *message);
+    }
+    last.into_values().collect()
 }
 
 struct Check<'a> {
@@ -132,7 +147,7 @@ impl Check<'_> {
     /// if they do so already, or if that would take too long.
     fn gap_for_slow_rows(&self, is_deterministic: bool) -> Option<Nanos> {
         let Comparison { application, expectation, .. } = self.comparison;
-        let load = &application.messages[..application.messages.len() - 1];
+        let load = application.load();
         let shortest_ns = load.windows(2).map(|pair| pair[1].due_ns - pair[0].due_ns).min()?;
         let plain = &expectation.plain;
         let probe_ns = plain.application.probe_ns?;

@@ -5,7 +5,7 @@ use super::differences::differing_columns;
 use super::explanation::{Trial, Trials};
 use super::mentions::Mentions;
 use super::references::final_rows;
-use super::wording;
+use super::{flows, wording};
 use aftermath_core::application::cells::BESIDE;
 use aftermath_core::application::lists::is_within;
 use aftermath_core::application::{Output, RefusedKey, Sent};
@@ -21,7 +21,8 @@ pub fn explained(
     trials: &Trials,
     chosen: &Trial,
 ) -> Explained {
-    let doubt = refusal_without_effect(comparison, group, trials, chosen);
+    let doubt = flows::unfinished(comparison, &chosen.copies)
+        .or_else(|| refusal_without_effect(comparison, group, trials, chosen));
     let mut explained = Explained { doubt, ..Explained::default() };
     let is_broken = |(number, compared): &(&usize, &Compared)| {
         compared.differences.violations(&comparison.outputs()[**number]) > 0

@@ -105,14 +105,16 @@ fn after_healing(spec: &ClusterSpec, run: &Recorded, plain: &Recorded) -> AfterH
     if run.faults.iter().all(|fault| fault.at.is_none()) {
         return AfterHealing::Served;
     }
-    let (Some(probe), Some(normal), Some(probe_ns)) =
-        (run.application.sent.last(), plain.application.sent.last(), run.application.probe_ns)
-    else {
+    let (Some(application), Some(probe_ns)) = (&spec.application, run.application.probe_ns) else {
         let why = "the only input came before the faults had healed; send at least two";
         return AfterHealing::Untested(why.to_string());
     };
-    let is_answered = probe.acknowledged_ns.is_some() || (probe.is_rejected && normal.is_rejected);
-    if let Some(why) = probe.error.as_ref().filter(|_| !is_answered) {
+    // If the last input is a flow, any of its requests may have failed.
+    let all = run.application.sent.iter().zip(&plain.application.sent);
+    for (probe, normal) in all.skip(application.load().len()) {
+        let is_answered =
+            probe.acknowledged_ns.is_some() || (probe.is_rejected && normal.is_rejected);
+        let Some(why) = probe.error.as_ref().filter(|_| !is_answered) else { continue };
         let tried_for = time(probe.tried_for_ns as f64);
         if let Some(LongOutage::Excused(excuse)) = &run.long_outage {
             return AfterHealing::NotSeen(format!("the last input failed with: {why}; {excuse}"));

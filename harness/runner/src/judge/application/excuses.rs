@@ -88,9 +88,7 @@ impl Excuses<'_> {
         {
             return;
         }
-        // The last message is the probe, which comes after every fault.
-        let before = &application.messages[..application.messages.len() - 1];
-        let sent = before.partition_point(|message| message.due_ns <= fault_ns);
+        let sent = application.load().partition_point(|message| message.due_ns <= fault_ns);
         let mut interrupted = (0..sent).rev().take(INTERRUPTED_MAX);
         let is_explained = interrupted.any(|message| {
             references(&Variation::Requeued(copies.to_vec(), message))

@@ -26,7 +26,7 @@ pub fn p99_ns(application: &Application, plain: &Recorded) -> Option<Nanos> {
     let mut latencies = Vec::new();
     for (message, at_ns) in shown_ns {
         let due_ns = application.messages[message].due_ns;
-        if message + 1 < application.messages.len() {
+        if message < application.load().len() {
             latencies.extend(at_ns.checked_sub(due_ns));
         }
     }

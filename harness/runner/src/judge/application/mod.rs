@@ -14,6 +14,7 @@
 //! | Which inputs may have taken effect, and how often? | `copies` |
 //! | Does one run without faults explain all outputs? | `explanation` |
 //! | In which order did two inputs that overlapped take effect? | `overlaps` |
+//! | Did each flow come to its end? | `flows` |
 //! | Does anything but the fault explain a difference? | `excuses` |
 //! | In which order are those asked? | `procedure`, with `comparison` |
 //! | What does a difference mean for the inputs? | `causes`, with `mentions` |
@@ -36,6 +37,7 @@ mod evidence;
 mod excuses;
 mod expectation;
 mod explanation;
+mod flows;
 mod latency;
 mod links;
 mod mentions;

@@ -8,7 +8,7 @@
 use super::comparison::{Comparison, Explained};
 use super::differences::Misplaced;
 use super::references::final_rows;
-use aftermath_core::application::{Overlapped, Row};
+use aftermath_core::application::{Application, Overlapped, Row};
 use aftermath_core::check::Operation;
 use aftermath_core::points::Action;
 use aftermath_core::workload::Recorded;
@@ -39,7 +39,7 @@ pub fn explain(comparison: &Comparison, group: &[usize]) -> Result<Explained, St
                 && (has_waited(comparison, pair) || keeps_up(comparison))
         });
     let mut results = Vec::new();
-    for order in serial_orders(comparison.application.messages.len(), pairs, may_swap) {
+    for order in serial_orders(comparison.application, pairs, may_swap) {
         let order = if order.is_sorted() { &[][..] } else { &order };
         let serial = Comparison { order, has_known_order, ..*comparison };
         match serial.explain(group).and_then(|explained| with_answers(&serial, group, explained)) {
@@ -115,24 +115,28 @@ fn with_answers(
 }
 
 /// The orders of all messages in which each rival comes right after its held message, or right before.
+/// If a rival has brought earlier requests of its flow, the held message may also come between them.
 fn serial_orders(
-    messages: usize,
+    application: &Application,
     pairs: &[Overlapped],
     may_swap: impl Fn(&Overlapped) -> bool,
 ) -> Vec<Vec<usize>> {
-    let mut orders = vec![Vec::from_iter(0..messages)];
+    let mut orders = vec![Vec::from_iter(0..application.messages.len())];
     let moving = pairs.iter().filter(|pair| pair.held != pair.rival && !pair.is_put_off);
     for (number, pair) in moving.enumerate() {
-        let offsets: &[usize] = if may_swap(pair) && number < SWAPPED_MAX { &[1, 0] } else { &[1] };
-        let moved = |order: &Vec<usize>, offset: usize| {
-            let mut order = order.clone();
-            order.retain(|message| *message != pair.rival);
+        let rivals = application.rivals_in(pair);
+        let most_overtaking = if may_swap(pair) && number < SWAPPED_MAX { rivals.len() } else { 0 };
+        let mut moved = Vec::new();
+        for mut order in orders {
+            order.retain(|message| !rivals.contains(message));
             let held = order.iter().position(|message| *message == pair.held);
-            order.insert(held.expect("it was sent") + offset, pair.rival);
-            order
-        };
-        orders =
-            orders.iter().flat_map(|order| offsets.iter().map(|it| moved(order, *it))).collect();
+            let (before, from_held) = order.split_at(held.expect("it was sent"));
+            for overtaking in 0..=most_overtaking {
+                let (early, late) = rivals.split_at(overtaking);
+                moved.push([before, early, &[pair.held], late, &from_held[1..]].concat());
+            }
+        }
+        orders = moved;
     }
     orders
 }
@@ -179,7 +183,7 @@ fn has_waited(comparison: &Comparison, pair: &Overlapped) -> bool {
 /// Whether the plain run has finished each message before it sent the next. Each accepted one shows in
 /// all outputs by then, and nothing follows later than that after the last one before the probe.
 fn keeps_up(comparison: &Comparison) -> bool {
-    let load = 0..comparison.application.messages.len() - 1;
+    let load = 0..comparison.application.load().len();
     let times: Vec<Nanos> =
         load.clone().filter_map(|message| sent_ns(comparison, message)).collect();
     let gap_ns = times.windows(2).map(|pair| pair[1] - pair[0]).min().unwrap_or(0);

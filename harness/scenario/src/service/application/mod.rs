@@ -3,14 +3,20 @@
 //! | module | contents |
 //! |---|---|
 //! | this file | the application as a whole, and the keys that it does not have |
-//! | `inputs` | an input and its messages |
+//! | `inputs` | an input |
+//! | `messages` | the message that it makes of a row |
+//! | `flows` | an input with several requests, or with a login |
+//! | `blanks` | the placeholders of those, such as `{reply.id}` |
 //! | `outputs` | an output |
 //! | `places` | the server or the URL that an input or an output names |
 //! | `redelivery` | the place of the fault `redelivery` |
 //! | `rows` | the rows of an input, generated or from a file |
 //! | `template` | placeholders such as `{n}` |
 
+mod blanks;
+mod flows;
 mod inputs;
+mod messages;
 mod outputs;
 mod places;
 pub mod redelivery;
@@ -105,8 +111,12 @@ pub fn read(
 ) -> Option<Application> {
     let input_entries = entries(settings, "inputs");
     let output_entries = entries(settings, "outputs");
-    let inputs: Vec<_> =
-        input_entries.iter().map(|entry| inputs::read(entry.as_ref()?, reader, spec)).collect();
+    let mut application = Application::default();
+    let mut are_inputs_valid = true;
+    for entry in &input_entries {
+        let added = entry.as_ref().and_then(|it| inputs::add(it, reader, spec, &mut application));
+        are_inputs_valid &= added.is_some();
+    }
     let outputs: Vec<_> =
         output_entries.iter().map(|entry| outputs::read(entry.as_ref()?, spec)).collect();
     if outputs.len() > OUTPUTS_MAX {
@@ -114,15 +124,9 @@ pub fn read(
         settings.key_error("outputs", problem.help("read several tables with one query"));
         return None;
     }
-    let outputs = outputs.into_iter().collect::<Option<_>>()?;
-    let mut application = Application { inputs: Vec::new(), messages: Vec::new(), outputs };
-    for (index, read) in inputs.into_iter().enumerate() {
-        let (input, mut messages) = read?;
-        for message in &mut messages {
-            message.input = index;
-        }
-        application.inputs.push(input);
-        application.messages.extend(messages);
+    application.outputs = outputs.into_iter().collect::<Option<_>>()?;
+    if !are_inputs_valid {
+        return None;
     }
     application.messages.sort_by_key(|message| message.due_ns);
     let total = application.messages.len();

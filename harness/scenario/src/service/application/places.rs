@@ -105,15 +105,20 @@ pub struct Request {
     pub path: String,
 }
 
-/// Reads a text such as "POST http://api:8000/orders".
-pub fn request(text: &str, spec: &ClusterSpec) -> Result<Request, Problem> {
+/// Splits a text such as "POST /orders". The method may be missing.
+pub fn method_and_url(text: &str) -> (Option<String>, &str) {
     let text = text.trim();
-    let (method, url) = match text.split_once(char::is_whitespace) {
+    match text.split_once(char::is_whitespace) {
         Some((word, url)) if word.chars().all(|c| c.is_ascii_alphabetic()) => {
             (Some(word.to_ascii_uppercase()), url.trim_start())
         }
         _ => (None, text),
-    };
+    }
+}
+
+/// Reads a text such as "POST http://api:8000/orders".
+pub fn request(text: &str, spec: &ClusterSpec) -> Result<Request, Problem> {
+    let (method, url) = method_and_url(text);
     let role = spec.roles.first().map_or("api", |role| &role.name);
     let example = format!("\"http://{role}:8000/orders\"");
     if url.starts_with("https://") {

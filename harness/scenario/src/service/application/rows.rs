@@ -46,6 +46,7 @@ impl Cell {
     }
 }
 
+#[derive(Clone)]
 pub struct InputRow {
     /// Its position in the input, counted from 1.
     pub number: usize,

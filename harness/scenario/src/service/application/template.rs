@@ -1,6 +1,7 @@
 //! Placeholders such as `{n}`. A value is escaped for the place where it stands, in a URL, in JSON or
 //! in SQL, so that a user's text stays text.
 
+use super::blanks;
 use super::rows::{Cell, InputRow, json_object};
 use aftermath_tables::diagnostic::{Problem, suggest};
 use serde::de::IgnoredAny;
@@ -42,7 +43,8 @@ fn identifier_before_brace(text: &str) -> Option<&str> {
 
 fn cell<'r>(row: &'r InputRow, name: &str) -> Result<&'r Cell, Problem> {
     row.cells.get(name).ok_or_else(|| {
-        let known = suggest(name, row.cells.keys().map(String::as_str), "its columns");
+        let columns = row.cells.keys().filter(|it| !it.starts_with(blanks::COLUMN_START));
+        let known = suggest(name, columns.map(String::as_str), "its columns");
         let help =
             format!("{} (for the text itself, write `{{{{{name}}}}}`)", known.unwrap_or_default());
         Problem::new(format!(
@@ -146,6 +148,39 @@ fn is_json(pieces: &[Piece]) -> bool {
     let sample: String = sample.collect();
     sample.trim_start().starts_with(['{', '['])
         && serde_json::from_str::<IgnoredAny>(&sample).is_ok()
+}
+
+/// Fills in a form, and encodes it. A list repeats its field, and a table gives fields such as
+/// `card[number]`.
+pub fn form(fields: &Map<String, Value>, row: &InputRow) -> Result<String, Problem> {
+    let mut pairs = Vec::new();
+    for (name, value) in fields {
+        add_to_form(&mut pairs, name, value, row)?;
+    }
+    Ok(pairs.join("&"))
+}
+
+fn add_to_form(
+    pairs: &mut Vec<String>,
+    name: &str,
+    value: &Value,
+    row: &InputRow,
+) -> Result<(), Problem> {
+    let filled = match value {
+        Value::Object(fields) => {
+            let mut inner = fields.iter();
+            return inner
+                .try_for_each(|(key, it)| add_to_form(pairs, &format!("{name}[{key}]"), it, row));
+        }
+        Value::Array(values) => {
+            return values.iter().try_for_each(|it| add_to_form(pairs, name, it, row));
+        }
+        Value::String(template) => text(template, row)?,
+        other => other.to_string(),
+    };
+    let [name, value] = [name, &filled].map(|text| percent_encoded(text, UNRESERVED));
+    pairs.push(format!("{name}={value}"));
+    Ok(())
 }
 
 /// Fills in a body that is written as a table, and returns it as JSON.

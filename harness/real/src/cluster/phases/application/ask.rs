@@ -38,6 +38,19 @@ pub fn ask<T: DeserializeOwned>(
     ask_program(run, &slot.client, request)
 }
 
+/// As [`ask`], for the first or the spare program of the client that sends the inputs.
+pub fn ask_sender<T: DeserializeOwned>(
+    run: &Run,
+    is_spare: bool,
+    request: Request,
+) -> Result<Result<T, String>> {
+    if is_spare {
+        ask_program(run, &run.clients[SENDER].spare, request)
+    } else {
+        ask(run, SENDER, request)
+    }
+}
+
 /// As [`ask`], for the first or the spare program of a client.
 pub fn ask_program<T: DeserializeOwned>(
     run: &Run,
@@ -50,7 +63,11 @@ pub fn ask_program<T: DeserializeOwned>(
     process.connect(run.ready_within())?;
     match process.call(&call, TIMEOUT * TIMEOUTS_PER_REQUEST)?.outcome {
         Outcome::Ok(answer) => {
-            serde_json::from_str(answer.as_text().unwrap_or_default()).map(Ok).map_err(|error| {
+            let text = answer.as_text().unwrap_or_default();
+            // Rows are compared with those of other runs, whose tokens are masked too.
+            let has_rows = matches!(request, Request::Poll { .. } | Request::Read { .. });
+            let masked = if has_rows { run.tokens.mask_json(text) } else { None };
+            serde_json::from_str(masked.as_deref().unwrap_or(text)).map(Ok).map_err(|error| {
                 Error::Harness(format!("cannot read the answer to {request:?}: {error}"))
             })
         }
@@ -66,7 +83,7 @@ pub fn ask_patiently<T: DeserializeOwned>(
     request: Request,
 ) -> Result<Result<T, String>> {
     for _ in 1..ATTEMPTS {
-        if let Ok(answer) = ask(run, client, request)? {
+        if let Ok(answer) = ask(run, client, request.clone())? {
             return Ok(Ok(answer));
         }
         sleep(RETRY);

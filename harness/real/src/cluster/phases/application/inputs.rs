@@ -4,7 +4,8 @@
 //! for it. So the application gets its inputs in the same order in every run, except for those
 //! that it [refuses](super::refusals), and those that [overlap](super::overlap).
 
-use super::ask::{SENDER, ask, ask_program};
+use super::ask::{SENDER, ask_sender};
+use super::flows::{self, Browser};
 use super::progress::Progress;
 use crate::cluster::builtin::requests::{Delivery, Request};
 use crate::cluster::threads::sleep_until;
@@ -77,7 +78,7 @@ impl Sender {
         let run = self.progress.run;
         let patience = Duration::from_nanos(self.progress.plan.quiet_ns);
         let mut previous_ns = 0;
-        for send in &self.progress.plan.sends {
+        for send in self.progress.load() {
             let gap = Duration::from_nanos(send.due_ns.saturating_sub(previous_ns));
             previous_ns = send.due_ns;
             let planned = run.instant(send.due_ns);
@@ -118,33 +119,53 @@ impl Sender {
         }
     }
 
-    /// Sends the message that was held back. It gets the whole drain time.
+    /// Sends the messages that were held back. Each gets the whole drain time.
     pub fn send_probe(&mut self) -> Result<()> {
-        let run = self.progress.run;
-        let Some(probe) = &self.progress.plan.probe else { return Ok(()) };
+        let Progress { run, application, plan, .. } = self.progress;
+        if plan.probe.is_none() {
+            return Ok(());
+        }
         // After an overlap, the work on the other messages needs as long as it does in the load.
-        let length_ns = run.plan.workload.length_ns;
-        let last_ns = self.progress.plan.sends.last().map_or(0, |last| last.due_ns);
         if !self.delay.is_zero() {
-            sleep_until(run.instant(length_ns) + self.delay);
+            sleep_until(run.instant(run.plan.workload.length_ns) + self.delay);
         }
-        loop {
-            match self.take_turn(probe.message) {
-                Turn::Now => break,
-                Turn::Gone => return Ok(()),
-                Turn::AfterOverlap(end) => {
-                    sleep_until(end + Duration::from_nanos(length_ns.saturating_sub(last_ns)));
-                }
-            }
-        }
-        run.recorded.lock().application.probe_ns = Some(run.now_ns());
+        let [.., previous, last] = &application.messages[..] else { return Ok(()) };
+        let gap = Duration::from_nanos(last.due_ns - previous.due_ns);
         let patience = Duration::from_nanos(run.plan.drain_ns);
-        self.send(probe, patience)?;
+        let mut is_first = true;
+        for send in self.progress.held_back() {
+            if !is_first {
+                sleep(gap);
+            }
+            if !self.claim_held_back(send.message) {
+                continue;
+            }
+            if is_first {
+                run.recorded.lock().application.probe_ns = Some(run.now_ns());
+                is_first = false;
+            }
+            self.send(send, patience)?;
+        }
         for send in &self.progress.plan.late {
             sleep(LATE_PAUSE);
             self.send(send, patience)?;
         }
         Ok(())
+    }
+
+    /// Waits for the turn of a message that was held back; `false` if an overlap has sent it.
+    fn claim_held_back(&self, message: usize) -> bool {
+        let length_ns = self.progress.run.plan.workload.length_ns;
+        let last_ns = self.progress.load().last().map_or(0, |last| last.due_ns);
+        loop {
+            match self.take_turn(message) {
+                Turn::Now => return true,
+                Turn::Gone => return false,
+                Turn::AfterOverlap(end) => {
+                    sleep_until(end + Duration::from_nanos(length_ns.saturating_sub(last_ns)));
+                }
+            }
+        }
     }
 
     pub fn input_of(&self, message: usize) -> &'static Input {
@@ -156,11 +177,12 @@ impl Sender {
     /// since one error cannot tell a stale connection from an outage.
     pub fn may_resend(&self, message: usize) -> bool {
         self.input_of(message).resends
-            || self.progress.plan.probe.is_some_and(|probe| probe.message == message)
+            || self.progress.held_back().any(|send| send.message == message)
     }
 
     fn send(&mut self, send: &PlannedSend, patience: Duration) -> Result<()> {
-        if send.copies == 0 {
+        if send.copies == 0 || !flows::is_open(self.progress, send.message)? {
+            self.progress.turns.lock().is_in_flight = false;
             return Ok(());
         }
         let sent = self.deliver(send.message, patience)?;
@@ -232,13 +254,13 @@ impl Sender {
     pub fn attempt(&self, message: usize, is_redelivery: bool) -> Result<Delivery> {
         let run = self.progress.run;
         let invoked_ns = run.now_ns();
-        let request = Request::Send { message, is_redelivery };
-        let answer = if self.is_spare {
-            ask_program(run, &run.clients[SENDER].spare, request)?
+        let delivery = if self.progress.application.messages[message].flow.is_some() {
+            let browser = Browser { progress: self.progress, is_spare: self.is_spare };
+            browser.send(message, is_redelivery)?
         } else {
-            ask(run, SENDER, request)?
+            let request = Request::Send { message, is_redelivery };
+            ask_sender(run, self.is_spare, request)?.unwrap_or_else(Delivery::Unknown)
         };
-        let delivery = answer.unwrap_or_else(Delivery::Unknown);
         let outcome = match &delivery {
             Delivery::Acknowledged => Outcome::Ok(Value::Null),
             Delivery::NotDelivered(why) | Delivery::Rejected(why) | Delivery::Conflict(why) => {

@@ -12,7 +12,7 @@
 //! ```
 //!
 //! The last input is held back, because only an input that comes after the faults shows that the
-//! application works again.
+//! application works again. If it is a flow, all its requests are.
 //!
 //! | module | contents |
 //! |---|---|
@@ -20,6 +20,7 @@
 //! | `progress` | what the threads of these phases share |
 //! | `warm_up` | takes the application from its start until it can take inputs |
 //! | `inputs` | sends the inputs, again and again if it must |
+//! | `flows` | logs in, and sends the requests that depend on earlier replies |
 //! | `overlap` | sends a second input while the work on one is held up |
 //! | `refusals` | sends the refused ones again after the faults |
 //! | `outputs` | polls and reads the outputs |
@@ -28,6 +29,7 @@
 //! | `stores` | lists the places that have data |
 
 mod ask;
+mod flows;
 mod inputs;
 mod outputs;
 mod overlap;

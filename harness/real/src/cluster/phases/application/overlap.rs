@@ -9,8 +9,12 @@
 //!
 //! The hold ends by time and never by the rival's answer, because a correct program makes the rival
 //! wait. Only these two overlap, so there are just two serial orders to compare with.
+//!
+//! A rival in a flow needs the requests before it. Those that have not been sent yet are its *lead*:
+//! they come first, also during the hold, and each adds one serial order.
 
 use super::ask::{SENDER, ask_program};
+use super::flows;
 use super::inputs::Sender;
 use super::progress::Progress;
 use crate::cluster::builtin::requests::{Delivery, Request};
@@ -55,9 +59,17 @@ fn claim(progress: &Progress, fault: usize) -> Option<Overlapped> {
     let mut unsent = planned.filter(|message| !turns.begun.contains(message));
     let rival = match run.plan.faults[fault].settings.rival()? {
         Rival::Copy => Some(held),
-        Rival::Next => unsent.next(),
+        Rival::Next => unsent.find(|message| application.may_overlap(held, *message)),
         Rival::Named(id) => unsent.find(|message| application.messages[*message].id == id),
     };
+    if rival.is_some_and(|rival| rival != held && application.is_same_flow(held, rival)) {
+        run.doubt(format!(
+            "the `overlap` of fault {} names a later request of the flow that it holds up, and no \
+             client sends that before its reply; name one of another flow",
+            fault + 1
+        ));
+        return None;
+    }
     let Some(rival) = rival.filter(|_| !turns.is_overlapping) else {
         run.doubt(format!(
             "the `overlap` of fault {} sent no other input, because that had been sent before, or \
@@ -68,8 +80,12 @@ fn claim(progress: &Progress, fault: usize) -> Option<Overlapped> {
     };
     turns.is_overlapping = true;
     turns.begun.insert(rival);
-    let pair =
-        Overlapped { fault, held, rival, was_answered: !turns.is_in_flight, is_put_off: false };
+    let mut lead = 0;
+    for earlier in application.earlier_in_flow(rival) {
+        lead += usize::from(turns.begun.insert(earlier));
+    }
+    let was_answered = !turns.is_in_flight;
+    let pair = Overlapped { fault, held, rival, lead, was_answered, is_put_off: false };
     let mut recorded = run.recorded.lock();
     recorded.application.overlaps.push(pair);
     if plan.probe.is_some_and(|probe| probe.message == rival) {
@@ -82,14 +98,18 @@ fn claim(progress: &Progress, fault: usize) -> Option<Overlapped> {
 }
 
 fn send_both(progress: &'static Progress, pair: Overlapped, hold_end: Instant) -> Result<()> {
-    let Progress { run, plan, .. } = progress;
+    let Progress { run, application, plan, .. } = progress;
     let sender = Sender::spare(progress);
     if matches!(sender.input_of(pair.rival).destination, Destination::Command(_)) {
         sleep(SCRIPT_HEAD_START);
     }
-    let delivery = sender.attempt(pair.rival, false)?;
-    let was_delivered = !matches!(delivery, Delivery::NotDelivered(_));
-    let first_attempt = outcome(delivery, run.now_ns());
+    let rivals = application.rivals_in(&pair);
+    for earlier in &rivals[..pair.lead] {
+        let sent = attempt(progress, &sender, *earlier)?;
+        run.recorded.lock().application.sent[*earlier].add(sent);
+    }
+    let first_attempt = attempt(progress, &sender, pair.rival)?;
+    let was_delivered = first_attempt.attempts() > 0;
     sleep_until(hold_end);
     while progress.turns.lock().is_in_flight {
         sleep(POLL);
@@ -109,6 +129,17 @@ fn send_both(progress: &'static Progress, pair: Overlapped, hold_end: Instant) -
     if has_lost(pair.held) && sender.may_resend(pair.held) {
         resend(pair.held)?;
     }
+    if pair.rival != pair.held && application.messages[pair.rival].is_one_of_several() {
+        // A flow is not put off, since that would tear it from the requests that it has made.
+        for message in rivals {
+            let is_untried = run.recorded.lock().application.sent[message].attempts() == 0;
+            let may_send = is_untried || sender.may_resend(message);
+            if has_lost(message) && may_send && flows::is_open(progress, message)? {
+                resend(message)?;
+            }
+        }
+        return Ok(());
+    }
     let may_repeat = sender.may_resend(pair.rival) || !was_delivered;
     if pair.rival == pair.held || !has_lost(pair.rival) || !may_repeat {
         return Ok(());
@@ -121,6 +152,15 @@ fn send_both(progress: &'static Progress, pair: Overlapped, hold_end: Instant) -
     let overlaps = &mut run.recorded.lock().application.overlaps;
     overlaps.last_mut().expect("it was claimed").is_put_off = true;
     Ok(())
+}
+
+/// Sends a message once, unless its flow has not come so far.
+fn attempt(progress: &Progress, sender: &Sender, message: usize) -> Result<Sent> {
+    if !flows::is_open(progress, message)? {
+        return Ok(Sent::default());
+    }
+    let delivery = sender.attempt(message, false)?;
+    Ok(outcome(delivery, progress.run.now_ns()))
 }
 
 /// What is known of a message after one attempt.

@@ -4,10 +4,10 @@ use crate::cluster::node::Node;
 use crate::cluster::run::Run;
 use crate::cluster::sandbox::trust;
 use crate::cluster::threads::Lock;
-use aftermath_connectors::tls;
-use aftermath_core::application::{Application, ApplicationPlan, OutputLog, Sent};
+use aftermath_connectors::{Reply, tls};
+use aftermath_core::application::{Application, ApplicationPlan, OutputLog, PlannedSend, Sent};
 use aftermath_core::servers::Protocol;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::OnceLock;
 use std::sync::atomic::AtomicBool;
 use std::time::{Duration, Instant};
@@ -23,6 +23,16 @@ pub struct Progress {
     /// Set before the final reads, to end the polling.
     pub is_over: AtomicBool,
     pub turns: Lock<Turns>,
+    pub sessions: Lock<Sessions>,
+}
+
+/// What the application has answered to logins and to the requests of flows.
+#[derive(Default)]
+pub struct Sessions {
+    /// For each login that has been made, all its replies as one.
+    pub logins: BTreeMap<usize, Reply>,
+    /// For each message that was acknowledged, the replies to all its copies as one.
+    pub replies: BTreeMap<usize, Reply>,
 }
 
 /// How far the inputs have got, as an overlap must know.
@@ -56,7 +66,19 @@ impl Progress {
             healed: OnceLock::new(),
             is_over: AtomicBool::new(false),
             turns: Lock::default(),
+            sessions: Lock::default(),
         }
+    }
+
+    /// The messages that are sent beside the faults.
+    pub fn load(&self) -> &'static [PlannedSend] {
+        let sends = &self.plan.sends;
+        &sends[..sends.len().saturating_sub(self.application.probe_length() - 1)]
+    }
+
+    /// The probe, after the requests of its flow that are held back with it.
+    pub fn held_back(&self) -> impl Iterator<Item = &'static PlannedSend> + use<> {
+        self.plan.sends[self.load().len()..].iter().chain(&self.plan.probe)
     }
 
     pub fn note_activity(&self) {

@@ -6,7 +6,7 @@
 
 use super::inputs::Sender;
 use super::progress::Progress;
-use super::{outputs, settle};
+use super::{flows, outputs, settle};
 use crate::cluster::builtin::requests::Delivery;
 use crate::cluster::phases::operator;
 use crate::cluster::sandbox::{layout, trust};
@@ -31,7 +31,11 @@ pub fn send_again(progress: &Progress, sender: &Sender) -> Result<()> {
     let mut pause = FIRST_PAUSE;
     loop {
         let refused = refused(progress);
-        if refused.is_empty() {
+        let mut is_any_open = false;
+        for message in &refused {
+            is_any_open |= flows::is_open(progress, *message)?;
+        }
+        if !is_any_open {
             return Ok(());
         }
         sleep(pause.min(time_left()));
@@ -44,6 +48,10 @@ pub fn send_again(progress: &Progress, sender: &Sender) -> Result<()> {
         // A slow machine or a missing operator may be to blame for a refusal.
         let was_ample = is_last && run.spec.deterministic && operator::why_needed(run).is_none();
         for message in refused {
+            // The rest of a flow follows as soon as its refused request has succeeded.
+            if !flows::is_open(progress, message)? {
+                continue;
+            }
             let delivery = sender.attempt(message, false)?;
             let now_ns = run.now_ns();
             note(&mut run.recorded.lock().application.sent[message], delivery, now_ns, was_ample);
@@ -59,7 +67,8 @@ fn refused(progress: &Progress) -> Vec<usize> {
     let Progress { application, plan, .. } = progress;
     let sent = &progress.run.recorded.lock().application.sent;
     let is_answered = |sent: &Sent| sent.acknowledged_ns.is_some() || sent.is_rejected;
-    if plan.is_reference || plan.probe.is_some_and(|probe| !is_answered(&sent[probe.message])) {
+    let answers_probe = progress.held_back().any(|send| is_answered(&sent[send.message]));
+    if plan.is_reference || (plan.probe.is_some() && !answers_probe) {
         return Vec::new();
     }
     let is_refused = |message: &usize| {

@@ -1,6 +1,7 @@
 //! Takes an application from its start until it can take inputs.
 
 use super::ask::{SENDER, ask};
+use super::flows::Browser;
 use super::progress::Progress;
 use crate::cluster::builtin::requests::Request;
 use crate::cluster::node::Node;
@@ -24,6 +25,7 @@ pub fn warm_up(progress: &Progress) -> Result<()> {
         reach(progress, number, input)?;
     }
     outlast_failures(progress);
+    log_in(progress)?;
     // Kafka forgets what a consumer reads if it dies before its first commit, so the connector must
     // have seen that before. An error shows again at the end, where it matters.
     let mut servers = run.spec.roles.iter().filter_map(|role| role.server.as_ref());
@@ -53,12 +55,27 @@ fn outlast_failures(progress: &Progress) {
     }
 }
 
+/// Makes the logins. One at a node that starts late is left to the first request that needs it.
+fn log_in(progress: &Progress) -> Result<()> {
+    let application = progress.application;
+    for (number, login) in application.logins.iter().enumerate() {
+        let mut inputs = login.requests.iter().map(|request| &application.inputs[request.input]);
+        if !inputs.any(|input| starts_late(progress, input)) {
+            Browser { progress, is_spare: false }.log_in_first(number)?;
+        }
+    }
+    Ok(())
+}
+
+fn starts_late(progress: &Progress, input: &Input) -> bool {
+    let mut held = progress.run.nodes.iter().filter(|node| node.is_held());
+    held.any(|node| input.nodes.iter().any(|name| name == node.name()))
+}
+
 /// Waits until the destination of an input takes connections, unless its nodes start late.
 fn reach(progress: &Progress, number: usize, input: &Input) -> Result<()> {
     let run = progress.run;
-    let is_late =
-        |node: &Node| node.is_held() && input.nodes.iter().any(|name| name == node.name());
-    if run.nodes.iter().any(is_late) {
+    if starts_late(progress, input) {
         return Ok(());
     }
     let begun = Instant::now();
@@ -77,7 +94,10 @@ fn unreachable(progress: &Progress, input: &Input, why: &str) -> Error {
             "\n  Check the port. Inputs come from another host, so the program must listen on \
              0.0.0.0:{port}, and not only on localhost."
         ),
-        Destination::Channel(_) | Destination::Sql | Destination::Command(_) => String::new(),
+        Destination::Channel(_)
+        | Destination::Sql
+        | Destination::Command(_)
+        | Destination::File(_) => String::new(),
     };
     Error::Setup(format!(
         "the address of the input `{}` could not be reached within {:?} (`ready_within`): \

@@ -25,6 +25,7 @@ fn application() -> Application {
     Application {
         inputs: vec![Input { name: "orders".into(), nodes, destination, resends: true }],
         messages: vec![message(1), message(2)],
+        logins: Vec::new(),
         outputs: vec![Output::new("charges", &["bank1".into()], Source::Calls("POST /pay".into()))],
     }
 }

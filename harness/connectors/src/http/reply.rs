@@ -1,0 +1,103 @@
+//! What the later requests of a flow can use of a response.
+//!
+//! | response | fields |
+//! |---|---|
+//! | `{"cart": {"id": 7}, "items": [{"sku": "a"}]}` | `cart`, `cart.id`, `items.0.sku` and so on |
+//! | `<input type="hidden" name="token" value="a1">` | `token` |
+//! | `<meta name="csrf-token" content="a1">` | `csrf-token` |
+//! | the header `Location` | `location` |
+
+use super::wire::Headers;
+use crate::connector::Reply;
+use serde_json::Value;
+use std::collections::BTreeMap;
+
+const LOCATION: &str = "location";
+
+/// The entities with which templates escape the value of an attribute. `&amp;` must be the last.
+const ENTITIES: [(&str, &str); 8] = [
+    ("&quot;", "\""),
+    ("&#34;", "\""),
+    ("&#39;", "'"),
+    ("&#x27;", "'"),
+    ("&#x2B;", "+"),
+    ("&lt;", "<"),
+    ("&gt;", ">"),
+    ("&amp;", "&"),
+];
+
+pub fn of(status: u16, headers: &Headers, body: &[u8]) -> Reply {
+    let mut fields = BTreeMap::new();
+    match serde_json::from_slice(body) {
+        Ok(json) => add_nested(&mut fields, "", &json),
+        Err(_) => add_html(&mut fields, &String::from_utf8_lossy(body)),
+    }
+    let location = headers.get(LOCATION).map(|url| without_host(url).to_string());
+    if let Some(location) = &location {
+        fields.entry(LOCATION.to_string()).or_insert_with(|| location.as_str().into());
+    }
+    let cookies = headers.all("set-cookie").filter_map(cookie).collect();
+    Reply { status, location, fields, cookies }
+}
+
+/// The path and the query of a URL.
+pub fn without_host(url: &str) -> &str {
+    match url.strip_prefix("http://").or(url.strip_prefix("https://")) {
+        Some(address) => address.find('/').map_or("/", |start| &address[start..]),
+        None => url,
+    }
+}
+
+/// Adds what an object or a list contains. A null counts as missing.
+fn add_nested(fields: &mut BTreeMap<String, Value>, prefix: &str, json: &Value) {
+    let inner: Vec<(String, &Value)> = match json {
+        Value::Object(object) => object.iter().map(|(name, value)| (name.clone(), value)).collect(),
+        Value::Array(list) => (0_usize..).map(|index| index.to_string()).zip(list).collect(),
+        _ => return,
+    };
+    for (name, value) in inner.into_iter().filter(|(_, value)| !value.is_null()) {
+        add_nested(fields, &format!("{prefix}{name}."), value);
+        fields.insert(format!("{prefix}{name}"), value.clone());
+    }
+}
+
+/// Adds the values of a page's forms. Of several with one name, the first counts.
+fn add_html(fields: &mut BTreeMap<String, Value>, page: &str) {
+    for (start, holder) in [("<input", "value"), ("<meta", "content")] {
+        for rest in page.split(start).skip(1) {
+            let tag = rest.split('>').next().unwrap_or_default();
+            if let Some((name, value)) = attribute(tag, "name").zip(attribute(tag, holder)) {
+                fields.entry(name).or_insert(value.into());
+            }
+        }
+    }
+}
+
+fn attribute(tag: &str, name: &str) -> Option<String> {
+    let assignment = format!("{name}=");
+    let mut places = tag.match_indices(&assignment).map(|(at, _)| at);
+    let at = places.find(|at| tag[..*at].ends_with(char::is_whitespace))?;
+    let rest = &tag[at + assignment.len()..];
+    let escaped = match rest.chars().next()? {
+        quote @ ('"' | '\'') => rest[1..].split(quote).next()?,
+        _ => rest.split(char::is_whitespace).next()?,
+    };
+    let mut value = escaped.to_string();
+    for (entity, character) in ENTITIES {
+        value = value.replace(entity, character);
+    }
+    Some(value)
+}
+
+/// The name and the value in a header `Set-Cookie`. Its path, domain and lifetime are not followed.
+fn cookie(header: &str) -> Option<(String, String)> {
+    let (pair, attributes) = header.split_once(';').unwrap_or((header, ""));
+    let (name, value) = pair.split_once('=')?;
+    let removes = |attribute: &str| {
+        let attribute = attribute.trim().to_ascii_lowercase();
+        attribute == "max-age=0"
+            || (attribute.starts_with("expires=") && attribute.contains("1970"))
+    };
+    let value = if attributes.split(';').any(removes) { "" } else { value.trim() };
+    Some((name.trim().to_string(), value.to_string()))
+}
