@@ -112,9 +112,9 @@ impl Model {
     pub fn judge_timed(&self, applied: &[Applied], change: impl FnOnce(&mut Recorded)) -> Record {
         let scenario = &self.scenario;
         let case = &scenario.services[0];
-        let spec = case.config.cluster.as_ref().unwrap();
+        let spec = case.config.cluster().unwrap();
         let application = spec.application.as_ref().unwrap();
-        let plan = &workload_run(&case.config, case.config.workload.as_ref().unwrap(), Seed(5), 0);
+        let plan = &workload_run(&case.config, case.config.workload().unwrap(), Seed(5), 0);
         let references = &|variation: &Variation| {
             let mut asked = self.asked.borrow_mut();
             let is_main = matches!(variation, Variation::Plain | Variation::Shifted);

@@ -66,7 +66,7 @@ fn config(text: &str) -> ServiceConfig {
 #[track_caller]
 fn plan(text: &str, seed: u64) -> WorkloadPlan {
     let config = config(text);
-    workload_run(&config, config.workload.as_ref().unwrap(), Seed(seed), 0)
+    workload_run(&config, config.workload().unwrap(), Seed(seed), 0)
 }
 
 fn with_fault(fault: &str) -> String {
@@ -83,7 +83,7 @@ fn rejects(text: &str, expected: &str) {
 #[test]
 fn a_cluster_gets_its_defaults() {
     let config = config(CLUSTER);
-    let spec = config.cluster.as_ref().unwrap();
+    let spec = config.cluster().unwrap();
     assert_eq!(config.label(), "set");
     let nodes: Vec<String> = spec.nodes().map(|(name, _)| name).collect();
     assert_eq!(nodes, ["n1", "n2", "n3", "worker1", "worker2"]);
@@ -103,7 +103,7 @@ fn cases_reach_nodes_and_variables_and_numbers_stay_as_written() {
     let case = "[[case]]\nset = { \"nodes.0.count\" = 5 }\n\
                 matrix = { \"vars.READS\" = [\"a b\", -3, 0.25, 1_000, true] }\n";
     let services = good(read(&format!("{CLUSTER}{case}"))).services;
-    let specs: Vec<_> = services.iter().map(|case| case.config.cluster.as_ref().unwrap()).collect();
+    let specs: Vec<_> = services.iter().map(|case| case.config.cluster().unwrap()).collect();
     let values: Vec<&str> = specs.iter().map(|spec| &*spec.vars["READS"]).collect();
     assert_eq!(values, ["a b", "-3", "0.25", "1000", "true"]);
     assert!(specs.iter().all(|spec| (spec.roles[0].count, spec.client.count) == (5, 5)));
@@ -300,7 +300,7 @@ fn scripts_of_a_file_with_crlf_get_line_feeds() {
     let text = CLUSTER
         .replace("\"serve\"", "'''\nserve \\\n  --fast\n'''")
         .replace("\"linearizable\"", "\"\"\"\nPING\\r\\n\nQUIT\"\"\"");
-    let spec = config(&text.replace('\n', "\r\n")).cluster.unwrap();
+    let spec = config(&text.replace('\n', "\r\n")).cluster().cloned().unwrap();
     assert_eq!(spec.roles[0].start, "serve \\\n  --fast\n");
     assert_eq!(spec.vars["READS"], "PING\r\n\nQUIT");
 }
@@ -400,13 +400,13 @@ fn actions_and_bursts_are_read_and_written() {
         restarts: true,
         repair: Some("ctl check".into()),
     };
-    assert_eq!(config(&text).cluster.unwrap().actions, [action]);
+    assert_eq!(config(&text).cluster().cloned().unwrap().actions, [action]);
 
     let expect = &Default::default();
     let heading = Heading { about: "", seeds: 0..1, expect, directory: Path::new("here") };
     let written = write_service(&heading, &config(&text));
     assert_eq!(plan(&written, 0), planned, "{written}");
-    assert_eq!(config(&written).cluster, config(&text).cluster, "{written}");
+    assert_eq!(config(&written).cluster().cloned(), config(&text).cluster().cloned(), "{written}");
 }
 
 #[test]
@@ -438,7 +438,11 @@ fn a_written_case_is_read_back_unchanged() {
         let heading = Heading { about: "", seeds: 0..1, expect, directory };
         let written = write_service(&heading, &config(&text));
         assert_eq!(plan(&written, 3), plan(&text, 3), "{written}");
-        assert_eq!(config(&written).cluster, config(&text).cluster, "{written}");
+        assert_eq!(
+            config(&written).cluster().cloned(),
+            config(&text).cluster().cloned(),
+            "{written}"
+        );
     }
 }
 

@@ -238,9 +238,9 @@ fn a_row_of_episodes_becomes_one_short_episode_in_few_runs() {
     assert_eq!(faults(&shrunk, &config), expected.map(|(kind, at, ms)| (kind.into(), at, ms)));
     assert!(config.faults.iter().all(|fault| !fault.is_optional), "{}", shrunk.text);
 
-    let workload = config.workload.expect("it has one");
+    let workload = config.workload().expect("it has one");
     assert_eq!((workload.length_ns, workload.after_ns), (1_200 * MS, 100 * MS));
-    assert_eq!((workload.rate_per_s, config.cluster.expect("it is one").client.count), (1, 1));
+    assert_eq!((workload.rate_per_s, config.cluster().expect("it is one").client.count), (1, 1));
     assert!(shrunk.is_smallest && shrunk.evaluations <= 30, "{}", shrunk.evaluations);
     let comment = shrunk.text.replace("\n#   ", " ");
     assert!(comment.contains("workload.length: 1.2s instead of 26s"), "{comment}");
@@ -272,7 +272,7 @@ fn a_loss_is_not_shrunk_to_a_write_that_is_only_late() {
                 { power-loss.node = 'n1', at = '3s', for = '1s' }]";
     let (shrunk, config) = shrunk(&scratch, &store(&scratch, "slow", keys), 500);
     assert_eq!(faults(&shrunk, &config), [("power-loss".into(), 100, 100)]);
-    let after_ns = config.workload.expect("it has one").after_ns;
+    let after_ns = config.workload().expect("it has one").after_ns;
     assert_eq!((after_ns, config.drain_within_ns), (100 * MS, Some(10_900 * MS)));
     let fixed = shrunk.text.replace("\"slow\"", "\"slow, fixed\"");
     assert_eq!(status(&scratch, &fixed), Status::Held, "{fixed}");
@@ -324,11 +324,11 @@ fn only_the_burst_and_the_clients_that_matter_stay() {
                 { at = '7s', for = '1s', operations = 5 }]\n\
                 fault = [{ pause.node = 'n1', at = '2s', for = '1s' }]";
     let (shrunk, config) = shrunk(&scratch, &store(&scratch, "overlap", keys), 500);
-    let workload = config.workload.expect("it has one");
+    let workload = config.workload().expect("it has one");
     let bursts: Vec<_> = workload.bursts.iter().map(|burst| (burst.at_ns, burst.for_ns)).collect();
     assert_eq!(bursts, [(100 * MS, 100 * MS)], "{}", shrunk.text);
     assert_eq!((config.faults.len(), workload.length_ns), (0, 300 * MS));
-    assert_eq!(config.cluster.expect("it is one").client.count, 2);
+    assert_eq!(config.cluster().expect("it is one").client.count, 2);
 }
 
 #[test]

@@ -172,8 +172,8 @@ fn an_engine_that_is_written_reads_as_it_was_and_its_setting_names_no_path() {
     let written = write_service(&heading, &config);
     let again = good(read(&written)).services;
     assert_eq!((again.len(), again[0].config.claims), (1, Claims::ExactlyOnce), "{written}");
-    assert_eq!(again[0].config.engine.as_ref().map(|engine| &engine.consumer), {
-        config.engine.as_ref().map(|engine| &engine.consumer)
+    assert_eq!(again[0].config.engine().map(|engine| &engine.consumer), {
+        config.engine().map(|engine| &engine.consumer)
     });
     let setting = service_setting(&ServiceCase { config, ..again[0].clone() }, Path::new("."));
     let consumer = "consumer = [\"sh\", \"-c\", \"own --fast\"]";

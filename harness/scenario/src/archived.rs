@@ -43,7 +43,7 @@ pub fn write_archived(
             let Value::String(text) = value else { return };
             strings.push((path.to_string(), text.clone()));
             if name == "servers" && !path.ends_with(".image") {
-                files.extend(config.cluster.as_ref().and_then(|spec| file_in(&spec.folder, text)));
+                files.extend(config.cluster().and_then(|spec| file_in(&spec.folder, text)));
             }
             let replaced = secrets.map(|secrets| secrets.replace_in_setting(path, text));
             if let Some(replaced) = replaced.filter(|replaced| replaced != text) {

@@ -135,7 +135,7 @@ impl Secrets {
 
     /// The same with those in the scripts of faults; `None` if the case is no cluster.
     pub fn of_case(config: &ServiceConfig) -> Option<Secrets> {
-        let mut secrets = Secrets::of(config.cluster.as_ref()?);
+        let mut secrets = Secrets::of(config.cluster()?);
         let mut faults = serde_json::to_value(&config.faults).unwrap_or_default();
         for_each_value("", &mut faults, &mut |_, value| secrets.add_within(&plain(value)));
         Some(secrets)

@@ -65,7 +65,7 @@ fn hosts_setting(config: &ServiceConfig, folder: &Path) -> BTreeMap<String, Vec<
     if let Some(secrets) = Secrets::of_case(config) {
         return cluster_setting(config, &secrets);
     }
-    let told: &[&str] = match config.engine {
+    let told: &[&str] = match config.engine() {
         Some(_) => &[],
         None => &["network.latency", "service.claims"],
     };

@@ -2,8 +2,8 @@
 //! configuration. Values that are defaults are left out.
 
 use crate::config::{
-    Bound, Cluster, ClusterSource, Columns, Engine, Expect, FaultConfig, InputConfig, Kept, Pace,
-    Quantity, RunConfig, ServiceConfig,
+    Bound, Cluster, ClusterSource, Columns, Engine, Expect, FaultConfig, InputConfig, Kept, Kind,
+    Pace, Quantity, RunConfig, ServiceConfig,
 };
 
 use crate::secret_references;
@@ -60,10 +60,12 @@ pub fn scenario(heading: &Heading, config: &RunConfig) -> String {
 /// cluster, and names the original scenario for them.
 pub fn service(heading: &Heading, config: &ServiceConfig) -> String {
     let mut run = service_keys(config, |file| relative(file, heading.directory), &[]);
-    let (Some(spec), Some(secrets)) = (&config.cluster, Secrets::of_case(config)) else {
+    let (Kind::Cluster { spec, source, .. }, Some(secrets)) =
+        (&config.kind, Secrets::of_case(config))
+    else {
         return file(heading, "", run);
     };
-    let origin = config.source.as_ref().map(|source| source.file.clone()).unwrap_or_default();
+    let origin = source.file.clone();
     if secret_references::hide(&mut run, &secrets, &origin) {
         let origin = relative(&origin, heading.directory);
         run.insert(secret_references::KEY.to_string(), origin.to_string_lossy().into());
@@ -200,11 +202,11 @@ pub(super) fn service_keys(
         filters: config.filters,
         aggregates: config.aggregates,
     };
-    let engine = config.engine.clone();
+    let engine = config.engine().cloned();
     let mut run = Run {
         drain_within: config.drain_within_ns.map(Time),
         system: config.system.clone(),
-        service: (engine.is_none() && config.cluster.is_none()).then(service),
+        service: (engine.is_none() && config.cluster().is_none()).then(service),
         engine: engine.map(|engine| Engine { promises: Some(vec![config.claims]), ..engine }),
         input: Some(input(&config.input, &config.kept, config.pace, named)),
         cluster,
@@ -212,14 +214,15 @@ pub(super) fn service_keys(
         faults: config.swarm.as_ref().map(|swarm| Drawn { swarm: Some(swarm.clone()) }),
         ..Run::default()
     };
-    let Some(workload) = &config.workload else { return without_defaults(&run, told) };
+    let Some(workload) = config.workload() else { return without_defaults(&run, told) };
     run.input = None;
     run.workload = Some(Workload::of(workload, config.claims));
     // Under a workload, the default of `service.patience` is not that of its table.
     let told = [told, &["service.patience"]].concat();
-    let Some(spec) = &config.cluster else { return without_defaults(&run, &told) };
-    let source = config.source.clone().unwrap_or_default();
-    add_cluster(&mut run, spec, &source);
+    let Kind::Cluster { spec, source, .. } = &config.kind else {
+        return without_defaults(&run, &told);
+    };
+    add_cluster(&mut run, spec, source);
     run.client = Some(Client::of(&spec.client, config.patience_ns));
     // Probes are part of the run, and the expectation that asked for them may not be written.
     run.observe_leaders = spec.deterministic && spec.needs_leaders && !workload.single_leader;

@@ -108,7 +108,7 @@ fn the_rows_of_a_file_keep_their_fields_and_their_spelling() {
         ("id,sum\nx,1.50\ny,\n", sql, &["f(1, 'x', '1.50')", "f(2, 'y', NULL)"]),
         (&json.join("\r\n"), "list = \"a\"", &json),
     ] {
-        let spec = config(of_file(&scratch, content, keys)).cluster.unwrap();
+        let spec = config(of_file(&scratch, content, keys)).cluster().cloned().unwrap();
         let messages = spec.application.unwrap().messages;
         let bodies: Vec<_> = messages.iter().map(|message| message.body.as_str()).collect();
         assert_eq!(bodies, expected);

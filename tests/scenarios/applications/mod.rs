@@ -87,7 +87,7 @@ fn config(scenario: Result<Scenario, String>) -> ServiceConfig {
 
 #[track_caller]
 fn spec(text: &str) -> ClusterSpec {
-    config(read(text)).cluster.unwrap()
+    config(read(text)).cluster().cloned().unwrap()
 }
 
 #[track_caller]
@@ -106,8 +106,8 @@ fn write_and_read(scratch: &Scratch, name: &str, case: &ServiceConfig) -> (Strin
     let again = load(scratch, name, &text).map_err(|errors| format!("{errors}\n{text}"));
     let mut again = config(again);
     // The same folder is now named by a path with `..`.
-    let folder = &case.cluster.as_ref().unwrap().folder;
-    let spec = again.cluster.as_mut().unwrap();
+    let folder = &case.cluster().unwrap().folder;
+    let spec = again.cluster_mut().unwrap();
     assert_eq!(spec.folder.canonicalize().unwrap(), folder.canonicalize().unwrap());
     spec.folder = folder.clone();
     (text, again)

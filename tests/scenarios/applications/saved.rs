@@ -26,14 +26,15 @@ fn a_scenario_may_be_in_utf16() {
     let scratch = Scratch::new("utf16-scenario");
     let path = scratch.write("shop.toml", utf16(&format!("\u{feff}{}", shop())));
     let loaded = load_file(Path::new(&path), &registry()).map_err(|errors| errors.to_string());
-    assert_eq!(config(loaded).cluster.unwrap().application, Some(application(&shop())));
+    assert_eq!(config(loaded).cluster().cloned().unwrap().application, Some(application(&shop())));
 }
 
 #[test]
 fn no_byte_order_mark_reaches_a_message() {
     let scratch = Scratch::new("marked-rows");
     for rows in with_marks("{\"n\":1}\r\n", "{\"n\":2}") {
-        let application = config(with_rows(&scratch, rows)).cluster.unwrap().application.unwrap();
+        let application =
+            config(with_rows(&scratch, rows)).cluster().cloned().unwrap().application.unwrap();
         let bodies: Vec<_> = application.messages.iter().map(|message| &message.body).collect();
         assert_eq!(bodies, [r#"{"n":1}"#, r#"{"n":2}"#]);
     }
@@ -46,7 +47,7 @@ fn no_byte_order_mark_reaches_a_server() {
         shop().replace("schema = \"create table payments (n bigint)", "schema_file = \"a.sql");
     for schema in with_marks("select 1;\r\n", "select 2;") {
         scratch.write("a.sql", schema);
-        let spec = config(load(&scratch, "shop.toml", &text)).cluster.unwrap();
+        let spec = config(load(&scratch, "shop.toml", &text)).cluster().cloned().unwrap();
         let schema = spec.roles.iter().find_map(|role| role.server.as_ref()?.schema.as_deref());
         assert_eq!(schema, Some("select 1;\nselect 2;"));
     }

@@ -126,11 +126,11 @@ fn a_written_scenario_shows_no_secret_and_finds_them_in_the_original() {
     let (text, again) = write_and_read(&scratch, "report/scenario.toml", &case);
     assert!(!text.contains("hush"), "{text}");
     assert!(text.contains(r#"DB_PASSWORD = "*** case.0.set.vars.DB_PASSWORD""#), "{text}");
-    assert_eq!((&again.cluster, &again.faults), (&case.cluster, &case.faults), "{text}");
+    assert_eq!((again.cluster(), &again.faults), (case.cluster(), &case.faults), "{text}");
 
     let (second_text, second) = write_and_read(&scratch, "report/again/scenario.toml", &again);
     assert!(!second_text.contains("hush"), "{second_text}");
-    assert_eq!(second.cluster, case.cluster);
+    assert_eq!(second.cluster(), case.cluster());
 
     scratch.write("shop.toml", shop());
     let missing = "`../shop.toml` has no value at `case.0.set.vars.DB_PASSWORD`";

@@ -11,7 +11,7 @@ use aftermath_systems::protocol::{MILLISECOND, SECOND};
 #[test]
 fn an_application_has_its_own_defaults() {
     let config = config(read(&shop()));
-    let spec = config.cluster.unwrap();
+    let spec = config.cluster().unwrap();
     let names: Vec<_> = spec.nodes().map(|(node, _)| node).collect();
     assert_eq!(names, ["api1", "api2", "db1", "queue1"]);
     assert_eq!(spec.roles[0].after, ["db", "queue"]);
@@ -19,7 +19,7 @@ fn an_application_has_its_own_defaults() {
     assert!(spec.deterministic);
     assert_eq!((spec.client.run.as_str(), spec.client.count), (CLIENT_SCRIPT, 2));
     // The tenth message is due after 900 ms.
-    let workload = config.workload.unwrap();
+    let workload = config.workload().unwrap();
     assert_eq!((workload.length_ns, workload.after_ns), (1_400 * MILLISECOND, SECOND));
     assert_eq!((config.service.name, config.patience_ns), ("application", 10 * SECOND));
 }
@@ -80,7 +80,7 @@ fn settings_are_laid_over_those_of_a_users_recipe() {
     let scratch = Scratch::new("own-recipe");
     scratch.write("own.toml", format!("\u{feff}{}", RECIPE.replace('\n', "\r\n")));
     let text = with_recipe(", settings = { a.b = 0.25, \"d.e\" = \"x y\" }");
-    let spec = config(load(&scratch, "shop.toml", &text)).cluster.unwrap();
+    let spec = config(load(&scratch, "shop.toml", &text)).cluster().cloned().unwrap();
     let role = spec.roles.last().unwrap();
     assert_eq!(role.variables["SETTINGS"], "c=true\na.b=0.25\nd.e=x y");
     assert_eq!(role.variables["PORT"], "7000");
@@ -154,7 +154,7 @@ matrix = { "inputs.orders.body.rate" = [0.5, 1.25] }
 "#;
     let cases = good(read(&text)).services;
     assert_eq!(cases.len(), 2);
-    let spec = cases[1].config.cluster.as_ref().unwrap();
+    let spec = cases[1].config.cluster().unwrap();
     assert!(spec.roles[2].variables["SETTINGS"].ends_with("\nappendfsync=no"));
     let application = spec.application.as_ref().unwrap();
     let list = aftermath_core::application::Destination::Channel(Channel::List("jobs".into()));

@@ -22,7 +22,7 @@ pub fn load(
         return Ok(own);
     }
     let is_of_engine = |scenario: &&Scenario| {
-        scenario.services.first().is_some_and(|case| case.config.engine.is_some())
+        scenario.services.first().is_some_and(|case| case.config.engine().is_some())
     };
     if let Some(other) = own.iter().find(|scenario| !is_of_engine(scenario)) {
         return Err(wrong(format!("{} does not test an engine; omit --engine", other.path)));
@@ -62,7 +62,7 @@ pub fn missing<'a>(
     registry: &Registry,
 ) -> Option<String> {
     let engine = |case| match case {
-        AnyCase::Service(case) if case.config.engine.is_some() => Some(case.config.service.name),
+        AnyCase::Service(case) if case.config.engine().is_some() => Some(case.config.service.name),
         _ => None,
     };
     let used: Vec<&str> = cases.filter_map(engine).collect();

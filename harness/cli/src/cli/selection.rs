@@ -257,7 +257,7 @@ pub fn describe(scenario: &Scenario, campaign: &Campaign) -> String {
         (applications, false) if blocks.iter().any(|block| is_application(block.case)) => {
             plural(applications, "application")
         }
-        (workloads, false) if scenario.services[0].config.cluster.is_some() => {
+        (workloads, false) if scenario.services[0].config.cluster().is_some() => {
             plural(workloads, "workload")
         }
         (variants, false) => plural(variants, "variant"),

@@ -11,7 +11,7 @@ use aftermath_scenario::config::{Scenario, ServiceCase};
 
 /// Runs the controls once for each distinct cluster and workload of the scenarios.
 pub fn run(scenarios: &[Scenario]) -> Result<Exit, UsageError> {
-    let is_cluster = |case: &ServiceCase| case.config.cluster.is_some();
+    let is_cluster = |case: &ServiceCase| case.config.cluster().is_some();
     if let Some(other) =
         scenarios.iter().find(|it| !it.cases.is_empty() || !it.services.iter().all(is_cluster))
     {
@@ -59,7 +59,7 @@ pub fn run(scenarios: &[Scenario]) -> Result<Exit, UsageError> {
 }
 
 fn is_same_recipe(one: &ServiceCase, other: &ServiceCase) -> bool {
-    let model = |case: &ServiceCase| case.config.workload.as_ref().map(|workload| workload.model);
-    let clusters = one.config.cluster.as_ref().zip(other.config.cluster.as_ref());
+    let model = |case: &ServiceCase| case.config.workload().map(|workload| workload.model);
+    let clusters = one.config.cluster().zip(other.config.cluster());
     clusters.is_some_and(|(one, other)| one.starts_like(other)) && model(one) == model(other)
 }

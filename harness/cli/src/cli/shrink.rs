@@ -82,7 +82,7 @@ pub fn shrink_and_save(
     report: &dyn Fn(&str),
 ) -> Result<(Shrunk, Vec<Change>), ShrinkError> {
     match case {
-        AnyCase::Service(case) if case.config.cluster.is_some() => {
+        AnyCase::Service(case) if case.config.cluster().is_some() => {
             let on_improvement = |smaller: &Improvement| report(&save(smaller, limits.path));
             cluster::shrink(scenario, case, id, limits, &on_improvement)
         }

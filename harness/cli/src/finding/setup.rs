@@ -195,13 +195,14 @@ pub fn with_archiving(
     archiving: Archiving,
 ) -> ServiceCase {
     let mut case = case.clone();
-    if let (Some(spec), Some(backend)) = (&mut case.config.cluster, registry.clusters()) {
+    if let (Some(spec), Some(backend)) = (case.config.cluster_mut(), registry.clusters()) {
         if archiving.origin.is_some() {
             // They would be looked for among this machine's paths. The manifest lists more.
             spec.needs.clear();
         }
         spec.archiving = archiving;
-        case.config.service.hosts = backend(spec.clone());
+        let hosts = backend(spec.clone());
+        case.config.service.hosts = hosts;
     }
     case
 }

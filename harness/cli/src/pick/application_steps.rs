@@ -18,7 +18,7 @@ const TOO_SHORT: &str = "the input is too short; make it last for two checkpoint
 /// Why the case was left as it is.
 pub fn step_fault(case: &mut ServiceCase, row: &Row) -> Result<(), Unstepped> {
     let config = &mut case.config;
-    let spec = config.cluster.as_ref().filter(|spec| spec.deterministic);
+    let spec = config.cluster().filter(|spec| spec.deterministic);
     let Some((spec, application)) = spec.and_then(|spec| Some((spec, spec.application.as_ref()?)))
     else {
         let why =
@@ -31,6 +31,8 @@ pub fn step_fault(case: &mut ServiceCase, row: &Row) -> Result<(), Unstepped> {
     if case.draws.is_some() || config.swarm.is_some() {
         return Err(Unstepped::Impossible("each seed draws faults or settings"));
     }
+    let last_input_ns = application.last_input_ns();
+    let is_about_times = spec.computing.is_some();
     let [fault] = &mut config.faults[..] else {
         return Err(Unstepped::Impossible(
             "the case has several faults; step one with `stepped_from`",
@@ -42,14 +44,15 @@ pub fn step_fault(case: &mut ServiceCase, row: &Row) -> Result<(), Unstepped> {
     if fault.at == FaultAt::Instant(Time(0)) {
         return Err(Unstepped::Impossible("the fault starts with the run"));
     }
-    let from_ns = application.last_input_ns() / PARTS;
+    let from_ns = last_input_ns / PARTS;
     let recovery_ns = row[Quantity::NormalAgain].max.max(fault.for_ns.unwrap_or(0));
-    if from_ns.saturating_add(recovery_ns.saturating_mul(2)) >= application.last_input_ns() {
+    if from_ns.saturating_add(recovery_ns.saturating_mul(2)) >= last_input_ns {
         // Most applications have a second of input, and no checkpoint. Their pick stands with this
         // remark. A scenario with `[computing]` is about its times, so there they must be known.
-        return Err(match spec.computing {
-            Some(_) => Unstepped::TooShort(TOO_SHORT.to_string()),
-            None => Unstepped::Impossible(TOO_SHORT),
+        return Err(if is_about_times {
+            Unstepped::TooShort(TOO_SHORT.to_string())
+        } else {
+            Unstepped::Impossible(TOO_SHORT)
         });
     }
     let stepped_from = Time(from_ns);

@@ -33,10 +33,10 @@ pub fn delay_faults(scenario: &mut Scenario, row: &Row) -> Result<Nanos, &'stati
         if case.draws.is_some() || config.swarm.is_some() {
             return Err(DRAWN);
         }
-        if config.cluster.as_ref().is_some_and(|spec| spec.application.is_some()) {
+        if config.cluster().is_some_and(|spec| spec.application.is_some()) {
             return Err("the inputs of an application have fixed times");
         }
-        if config.workload.is_some() {
+        if config.workload().is_some() {
             return Err("a workload ends with its faults");
         }
         (&mut config.faults, &mut case.expect, config.input.length_ns(config.pace), MILLISECOND)

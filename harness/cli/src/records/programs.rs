@@ -24,7 +24,7 @@ pub fn named_programs(scenarios: &[Scenario]) -> Programs {
         let own = Path::new(&scenario.path).parent().unwrap_or(Path::new(""));
         for config in scenario.services.iter().map(|case| &case.config) {
             // The key `here` can move `$HERE`.
-            let folder = config.cluster.as_ref().map_or(own, |cluster| &cluster.folder);
+            let folder = config.cluster().map_or(own, |cluster| &cluster.folder);
             let words = commands(config).into_iter().flat_map(|command| words(command));
             files.extend(words.map(|word| folder.join(word)));
             programs
@@ -50,9 +50,9 @@ pub(super) fn hash_of(file: &Path) -> Option<String> {
 }
 
 fn commands(config: &ServiceConfig) -> Vec<&String> {
-    let consumer = config.engine.iter().flat_map(|engine| &engine.consumer);
+    let consumer = config.engine().into_iter().flat_map(|engine| &engine.consumer);
     let mut all: Vec<&String> = consumer.flatten().collect();
-    if let Some(cluster) = &config.cluster {
+    if let Some(cluster) = config.cluster() {
         all.extend(cluster.vars.values().chain([&cluster.client.run]));
         for role in &cluster.roles {
             let optional = [&role.prepare, &role.setup, &role.ready, &role.leads];

@@ -193,7 +193,7 @@ pub fn outline(run: &HistoryRun, recorded: &Recorded) -> History {
     let (interval_ns, intervals) = load.intervals();
     let events = recorded.events.iter().cloned();
     let left_out = missed::left_out(plan, recorded);
-    let mut missed_notes = missed::hints(plan, recorded, case.config.cluster.as_ref());
+    let mut missed_notes = missed::hints(plan, recorded, case.config.cluster());
     missed_notes.extend(missed::notes(&left_out));
     History {
         expected_status: case.expect.status.map(|status| words::status(status).to_string()),
@@ -211,7 +211,7 @@ pub fn outline(run: &HistoryRun, recorded: &Recorded) -> History {
             .map(|event| Event { at_ns: event.at_ns, node: event.node, what: event.what })
             .collect(),
         exits: tally::exits(&load),
-        steps: steps::describe(plan, recorded, case.config.cluster.as_ref()),
+        steps: steps::describe(plan, recorded, case.config.cluster()),
         notes: recorded.notes.iter().cloned().chain(missed_notes).collect(),
         left_out,
         is_charged: recorded.usage.is_charged(),

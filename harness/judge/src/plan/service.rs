@@ -77,14 +77,14 @@ pub fn workload_run(
     seed: Seed,
     stratum: u32,
 ) -> WorkloadPlan {
-    let faults = faults(config, seed, stratum, |name| match &config.cluster {
+    let faults = faults(config, seed, stratum, |name| match config.cluster() {
         _ if [LEADER, FOLLOWER].contains(&name) => vec![HostPlace::Marked(name.into())],
         Some(cluster) => cluster.expand(name).into_iter().map(HostPlace::Host).collect(),
         None => vec![HostPlace::Host(name.into())],
     });
-    let default_drain_ns = if config.cluster.is_some() { CLUSTER_DRAIN } else { SERVICE_DRAIN };
+    let default_drain_ns = if config.cluster().is_some() { CLUSTER_DRAIN } else { SERVICE_DRAIN };
     let observes_steps =
-        config.cluster.as_ref().is_some_and(|spec| spec.deterministic && spec.observes_steps);
+        config.cluster().is_some_and(|spec| spec.deterministic && spec.observes_steps);
     let mut plan = WorkloadPlan {
         variant: config.variant.unwrap_or_default().to_string(),
         seed: seed.0,
@@ -101,7 +101,7 @@ pub fn workload_run(
         default_drain: config.drain_within_ns.is_none(),
         application: None,
     };
-    if let Some(spec) = &config.cluster
+    if let Some(spec) = config.cluster()
         && let Some(own) = &spec.application
     {
         application::complete(&mut plan, spec, own);
@@ -131,7 +131,7 @@ fn faults(
             for (nth, place) in places(fault, &hosts).into_iter().enumerate() {
                 // Hosts of one fault are hit at the same instant. A cluster knows that instant, unless
                 // the fault waits for a step.
-                let follows = nth > 0 && (config.cluster.is_none() || instant == Nanos::MAX);
+                let follows = nth > 0 && (config.cluster().is_none() || instant == Nanos::MAX);
                 let at = if follows { HostAt::After(0) } else { at(config, fault, instant) };
                 let settings = fault.settings.clone();
                 let for_ns = fault.for_ns;
@@ -146,7 +146,7 @@ fn faults(
 /// The same faults without anything that the seed decides.
 pub fn settled_service(config: &ServiceConfig, seed: Seed, stratum: u32) -> Vec<FaultConfig> {
     let instants = instants_of(config, seed, stratum);
-    if config.cluster.as_ref().is_some_and(|spec| spec.deterministic) {
+    if config.cluster().is_some_and(|spec| spec.deterministic) {
         // Only the same plan gives the same run, so the faults keep their order.
         return each_with_instant(&config.faults, instants)
             .into_iter()
@@ -219,7 +219,7 @@ fn triggering_nodes(
     fault: &FaultConfig,
     named: &PointNodes,
 ) -> Vec<String> {
-    let Some(cluster) = &config.cluster else { return Vec::new() };
+    let Some(cluster) = config.cluster() else { return Vec::new() };
     match named.0.first() {
         Some(node) => cluster.expand(&node.operator),
         None if fault.place.names().any(|name| cluster.is_relative_to_step(name)) => {

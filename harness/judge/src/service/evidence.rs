@@ -145,7 +145,7 @@ fn reference_problem(
     }
     let first: Vec<String> = dropped.iter().take(WITNESSES_MAX).map(u64::to_string).collect();
     let more = if dropped.len() > first.len() { ", …" } else { "" };
-    let place = match config.engine {
+    let place = match config.engine() {
         Some(_) => "[engine]",
         None => "[service], or call `.filters()` or `.aggregates()`",
     };

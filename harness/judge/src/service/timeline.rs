@@ -93,7 +93,7 @@ fn moment(run: &RunResult, fault: &Injection, zero: Nanos) -> Option<Moment> {
 fn dataflow(judged: &ServiceRun, run: &RunResult, faults: &[Injection]) -> Dataflow {
     let [own @ .., client, sink] = &run.hosts[..] else { return Dataflow::default() };
     let mut operators = vec![operator(client, false)];
-    if judged.case.config.engine.is_some() {
+    if judged.case.config.engine().is_some() {
         for host in own {
             let mut targets = faults.iter().flat_map(|fault| fault.injected.place.split(' '));
             operators.push(operator(host, targets.any(|name| name == host)));

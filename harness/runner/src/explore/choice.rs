@@ -117,7 +117,7 @@ pub fn shrink<'a>(
     limits: &Limits,
 ) -> Result<Shrunk, ShrinkError> {
     match case.into() {
-        AnyCase::Service(case) if case.config.cluster.is_some() => {
+        AnyCase::Service(case) if case.config.cluster().is_some() => {
             shrink::cluster::shrink(scenario, case, id, limits, &|_| ()).map(|(shrunk, _)| shrunk)
         }
         AnyCase::Service(case) => shrink::service::shrink(scenario, case, id, limits),

@@ -219,10 +219,10 @@ impl<'a> ClusterSearch<'a> {
             generated.schedule = Some(write_faults(&case.config.faults));
         }
         // Otherwise a replay with the run's first fault at a step would differ from the start.
-        if let Some(spec) = &mut case.config.cluster {
+        if let Some(spec) = case.config.cluster_mut() {
             spec.observes_steps = true;
         }
-        if let Some(workload) = &mut case.config.workload
+        if let Some(workload) = case.config.workload_mut()
             && self.spec.application.is_none()
         {
             workload.bursts.extend(schedule.map(Schedule::bursts).unwrap_or_default());
@@ -274,7 +274,7 @@ impl State {
 /// The swarm and the cluster of a case, if it is a cluster with an aimed swarm.
 pub fn aimed_cluster(case: &ServiceCase) -> Option<(&Swarm, &ClusterSpec)> {
     let swarm = case.config.swarm.as_ref().filter(|swarm| swarm.aimed)?;
-    Some((swarm, case.config.cluster.as_ref()?))
+    Some((swarm, case.config.cluster()?))
 }
 
 /// The number of runs, from the first, whose results decide the run with this number.

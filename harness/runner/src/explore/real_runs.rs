@@ -181,7 +181,7 @@ impl RealRuns {
         let never_started = run.result.as_ref().is_ok_and(|run| run.history.is_empty());
         state.failures.push(Failure {
             case,
-            cluster: subject.case.config.cluster.clone().filter(|_| never_started),
+            cluster: subject.case.config.cluster().cloned().filter(|_| never_started),
             message: format!("{path}: case \"{name}\" could not be run: {}{logs}", why.trim_end()),
             skipped: BTreeSet::new(),
         });
@@ -226,7 +226,7 @@ impl State {
         if self.failures.iter().any(|failure| failure.case == case) {
             return true;
         }
-        let Some(cluster) = &subject.case.config.cluster else { return false };
+        let Some(cluster) = subject.case.config.cluster() else { return false };
         if self.working.contains(case) {
             return false;
         }
@@ -261,7 +261,7 @@ fn write(
         fs::write(folder.join("history.jsonl"), mask_file(&secrets, history.as_bytes()))?;
     }
     let is_broken_cluster =
-        run.record.status == Status::Broken && subject.case.config.cluster.is_some();
+        run.record.status == Status::Broken && subject.case.config.cluster().is_some();
     if is_broken_cluster || origin == Origin::Search {
         fs::write(folder.join(SCENARIO), scenario(folder, subject, &run.record))?;
     }

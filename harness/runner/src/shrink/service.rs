@@ -106,15 +106,13 @@ pub(super) fn describe(config: &ServiceConfig, run: &JudgedRun) -> Description {
     let Explanation { claimed, observed, faults, .. } = explain(&run.record);
     let service = config.service.name;
     let label = config.label();
-    let noun = if config.workload.is_some() { "operation" } else { "input" };
+    let noun = if config.workload().is_some() { "operation" } else { "input" };
     let inputs = plural(run.size.tuples, noun);
     let setting = vec![
-        if let Some(application) =
-            config.cluster.as_ref().and_then(|spec| spec.application.as_ref())
-        {
+        if let Some(application) = config.cluster().and_then(|spec| spec.application.as_ref()) {
             let inputs = plural(application.messages.len() as u64, "input");
             format!("The application runs in virtual time, with {inputs}.")
-        } else if config.cluster.is_some() {
+        } else if config.cluster().is_some() {
             format!("The cluster runs the workload {label} in virtual time, with {inputs}.")
         } else {
             format!("The service is {service}, run as {label}, with {inputs}.")

@@ -26,7 +26,7 @@ pub struct ApplicationCase<'a> {
 impl<'a> ApplicationCase<'a> {
     /// `None` if the case is no application.
     pub fn of(scenario: &'a Scenario, case: &'a ServiceCase) -> Option<ApplicationCase<'a>> {
-        let spec = case.config.cluster.as_ref()?;
+        let spec = case.config.cluster()?;
         Some(ApplicationCase { scenario, case, spec, application: spec.application.as_ref()? })
     }
 

@@ -36,7 +36,7 @@ pub fn of_seed<'a>(
     let mut no_faults = None;
     if let Some(swarm) = swarm {
         let draw = Seed(seed).stream("swarm");
-        let (drawn, no_target) = match &own.config.cluster {
+        let (drawn, no_target) = match own.config.cluster() {
             Some(spec) => (cluster::draw(&swarm, spec, draw), NO_NODES),
             None => {
                 let activity = Activity::of(scenario, &own, seed, references);

@@ -38,7 +38,7 @@ impl ReferenceCache {
         make: impl FnOnce(&HostsPlan) -> ReferenceRun,
         then: impl FnOnce(&ReferenceRun) -> T,
     ) -> T {
-        let consumer = config.engine.as_ref().and_then(|engine| engine.consumer.clone());
+        let consumer = config.engine().and_then(|engine| engine.consumer.clone());
         let consumer = consumer.map(|command| (command, scenario.folder().to_path_buf()));
         let service = (config.service.name, config.options.clone(), consumer);
         let plan = service_reference(config, Seed(seed));

@@ -84,7 +84,7 @@ impl Subject for WorkloadSubject<'_> {
 impl<'a> WorkloadSubject<'a> {
     /// The subject of a case; `None` if the case has an input instead of a workload.
     pub fn of(scenario: &'a Scenario, case: &'a ServiceCase) -> Option<WorkloadSubject<'a>> {
-        let workload = case.config.workload.as_ref()?;
+        let workload = case.config.workload()?;
         Some(WorkloadSubject {
             scenario,
             case,

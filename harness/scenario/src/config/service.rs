@@ -66,8 +66,7 @@ pub struct ClusterSource {
 #[derive(Clone, Debug)]
 pub struct ServiceConfig {
     pub service: ServiceEntry,
-    /// Set if it is an engine.
-    pub engine: Option<Engine>,
+    pub kind: Kind,
     /// The options of the engine or service that the scenario gives.
     pub options: BTreeMap<String, String>,
     /// One of its variants; `None` if it has none.
@@ -92,28 +91,71 @@ pub struct ServiceConfig {
     pub faults: Vec<FaultConfig>,
     /// How faults are drawn from the seed instead; then `faults` is empty.
     pub swarm: Option<Swarm>,
-    /// Set if runs are judged by their history. Then `input` is empty.
-    pub workload: Option<Workload>,
-    /// Set if it is a cluster of real processes.
-    pub cluster: Option<ClusterSpec>,
-    /// Set together with `cluster`.
-    pub source: Option<Arc<ClusterSource>>,
     /// The charges that its runs take from an earlier one. No scenario sets them.
     pub charges: Arc<EarlierCharges>,
     /// How the comparison of systems names it.
     pub system: Option<System>,
 }
 
+/// What runs, with the settings that only this kind has.
+#[derive(Clone, Debug)]
+pub enum Kind {
+    /// A simulated service. With a workload, its runs are judged by their history.
+    Service { workload: Option<Workload> },
+    /// A message queue and its consumer.
+    Engine(Engine),
+    /// Real processes: a cluster with its clients, or an application.
+    Cluster { spec: Box<ClusterSpec>, source: Arc<ClusterSource>, workload: Workload },
+}
+
 impl ServiceConfig {
+    pub fn engine(&self) -> Option<&Engine> {
+        match &self.kind {
+            Kind::Engine(engine) => Some(engine),
+            Kind::Service { .. } | Kind::Cluster { .. } => None,
+        }
+    }
+
+    pub fn cluster(&self) -> Option<&ClusterSpec> {
+        match &self.kind {
+            Kind::Cluster { spec, .. } => Some(spec),
+            Kind::Service { .. } | Kind::Engine(_) => None,
+        }
+    }
+
+    pub fn cluster_mut(&mut self) -> Option<&mut ClusterSpec> {
+        match &mut self.kind {
+            Kind::Cluster { spec, .. } => Some(spec),
+            Kind::Service { .. } | Kind::Engine(_) => None,
+        }
+    }
+
+    /// Set if runs are judged by their history. Then `input` is empty.
+    pub fn workload(&self) -> Option<&Workload> {
+        match &self.kind {
+            Kind::Service { workload } => workload.as_ref(),
+            Kind::Engine(_) => None,
+            Kind::Cluster { workload, .. } => Some(workload),
+        }
+    }
+
+    pub fn workload_mut(&mut self) -> Option<&mut Workload> {
+        match &mut self.kind {
+            Kind::Service { workload } => workload.as_mut(),
+            Kind::Engine(_) => None,
+            Kind::Cluster { workload, .. } => Some(workload),
+        }
+    }
+
     /// Changes its cluster, if it has one, together with the backend that runs it.
     pub(crate) fn change_cluster(
         &mut self,
         registry: &Registry,
         change: impl FnOnce(&mut ClusterSpec),
     ) {
-        if let (Some(spec), Some(backend)) = (&mut self.cluster, registry.clusters()) {
+        if let (Kind::Cluster { spec, .. }, Some(backend)) = (&mut self.kind, registry.clusters()) {
             change(spec);
-            self.service.hosts = backend(spec.clone());
+            self.service.hosts = backend(ClusterSpec::clone(spec));
         }
     }
 
@@ -123,12 +165,8 @@ impl ServiceConfig {
             let messages = spec.application.iter_mut().flat_map(|it| &mut it.messages);
             messages.for_each(|message| message.due_ns += by_ns);
         });
-        let application = self.cluster.as_ref().and_then(|spec| spec.application.as_ref());
-        let (Some(application), Some(source), Some(workload)) =
-            (application, &mut self.source, &mut self.workload)
-        else {
-            return;
-        };
+        let Kind::Cluster { spec, source, workload } = &mut self.kind else { return };
+        let Some(application) = &spec.application else { return };
         workload.length_ns += by_ns;
         // The requests of a flow share their table, whose `start` is that of the first.
         for (number, input) in application.inputs.iter().enumerate().rev() {
@@ -142,7 +180,7 @@ impl ServiceConfig {
 
     /// The options that tables show beside the label. Those of a service are among its settings.
     pub fn shown_options(&self) -> BTreeMap<String, String> {
-        self.engine.as_ref().map(|_| self.options.clone()).unwrap_or_default()
+        self.engine().map(|_| self.options.clone()).unwrap_or_default()
     }
 
     /// How tables call it: its variant, or the service if that has none.
@@ -196,7 +234,7 @@ impl<'a> AnyCase<'a> {
     pub fn cluster(self) -> Option<&'a ClusterSpec> {
         match self {
             AnyCase::Strategy(_) => None,
-            AnyCase::Service(case) => case.config.cluster.as_ref(),
+            AnyCase::Service(case) => case.config.cluster(),
         }
     }
 
@@ -224,7 +262,7 @@ impl<'a> AnyCase<'a> {
 
     /// Whether it runs a workload, and so is judged by its history.
     pub fn has_workload(self) -> bool {
-        matches!(self, AnyCase::Service(case) if case.config.workload.is_some())
+        matches!(self, AnyCase::Service(case) if case.config.workload().is_some())
     }
 
     pub fn expect(self) -> &'a Expect {

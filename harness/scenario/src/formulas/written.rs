@@ -32,8 +32,8 @@ fn names(config: &ServiceConfig) -> BTreeMap<String, f64> {
         names.extend(value.map(|value| (name.to_string(), value)));
     };
     add("rate", Some(config.pace.rate_per_s()));
-    add("inputs", config.workload.is_none().then(|| config.input.tuples() as f64));
-    add("latency", config.cluster.is_none().then(|| seconds(config.latency_ns)));
+    add("inputs", config.workload().is_none().then(|| config.input.tuples() as f64));
+    add("latency", config.cluster().is_none().then(|| seconds(config.latency_ns)));
     add("patience", Some(seconds(config.patience_ns)));
     add("fault_for", config.faults.first().and_then(|fault| fault.for_ns).map(seconds));
     let docs = config.service.hosts.options();
@@ -47,7 +47,7 @@ fn names(config: &ServiceConfig) -> BTreeMap<String, f64> {
         };
         add(doc.name, value);
     }
-    for (name, text) in config.cluster.iter().flat_map(|cluster| &cluster.vars) {
+    for (name, text) in config.cluster().into_iter().flat_map(|cluster| &cluster.vars) {
         add(name, text.parse().ok().or_else(|| parse_duration(text).ok().map(seconds)));
     }
     names

@@ -4,7 +4,7 @@
 use super::{
     NO_INPUT, Subject, actions, application, faults, nodes, servers, start_order, workload,
 };
-use crate::config::{ClusterSource, Kept, Pace, ServiceConfig};
+use crate::config::{ClusterSource, Kept, Kind, Pace, ServiceConfig};
 use crate::faults::cluster_swarm;
 use crate::run::Reader;
 use crate::sections::Network;
@@ -41,7 +41,6 @@ pub fn read(reader: &Reader, settings: &Settings) -> Option<ServiceConfig> {
     let swarm = cluster_swarm(settings, &spec, workload.length_ns);
     Some(ServiceConfig {
         service: nodes::entry(settings, reader, &spec, &workload)?,
-        engine: None,
         options: Default::default(),
         variant: None,
         claims,
@@ -56,9 +55,7 @@ pub fn read(reader: &Reader, settings: &Settings) -> Option<ServiceConfig> {
         pace: Pace::per_s(workload.rate_per_s.into()),
         faults,
         swarm,
-        workload: Some(workload),
-        cluster: Some(spec),
-        source: Some(Arc::new(source)),
+        kind: Kind::Cluster { spec: Box::new(spec), source: Arc::new(source), workload },
         charges: Arc::default(),
         system,
     })

@@ -24,7 +24,7 @@ mod workload;
 pub use engine::unknown_engine;
 
 use crate::config::{
-    Bound, Engine, Expect, InputConfig, Kept, Pace, Quantity, ServiceCase, ServiceConfig,
+    Bound, Engine, Expect, InputConfig, Kept, Kind, Pace, Quantity, ServiceCase, ServiceConfig,
 };
 use crate::document::Document;
 use crate::faults::service_swarm;
@@ -193,7 +193,7 @@ pub fn cases(
         if expect.bounds().any(|(quantity, _)| *quantity == Quantity::SplitBrain) {
             config.change_cluster(reader.registry, |spec| spec.needs_leaders = true);
         }
-        let unmeasured = expect.needs_history().filter(|_| config.workload.is_none());
+        let unmeasured = expect.needs_history().filter(|_| config.workload().is_none());
         for error in formula(&expect, subject, &config).into_iter().chain(unmeasured) {
             reader.errors.note(place, error);
         }
@@ -279,7 +279,10 @@ pub fn read(reader: &Reader, mut settings: Settings) -> Vec<ServiceConfig> {
     let drain_within = settings.read::<Positive>("drain_within");
     let config = |(variant, claims): (Option<&'static str>, Claims)| ServiceConfig {
         service: service.clone(),
-        engine: engine.clone(),
+        kind: match &engine {
+            Some(engine) => Kind::Engine(engine.clone()),
+            None => Kind::Service { workload: workload.clone().map(|(workload, _)| workload) },
+        },
         options: given(engine.as_ref().map_or(&said.options.0, |engine| &engine.options.0)),
         variant,
         claims,
@@ -294,9 +297,6 @@ pub fn read(reader: &Reader, mut settings: Settings) -> Vec<ServiceConfig> {
         pace,
         faults: faults.clone(),
         swarm: swarm.clone(),
-        workload: workload.clone().map(|(workload, _)| workload),
-        cluster: None,
-        source: None,
         charges: Default::default(),
         system: system.clone(),
     };

@@ -69,7 +69,7 @@ impl<'a> ClusterSweeper<'a> {
         let mut sweeps = Vec::new();
         for case in scenario.services.iter().filter(|case| request.selects(AnyCase::Service(case)))
         {
-            let Some(spec) = &case.config.cluster else { continue };
+            let Some(spec) = case.config.cluster() else { continue };
             sweeps.push(ClusterSweep::new(scenario, case, seed, settings(args, spec)?)?);
         }
         let folders = RealRuns::in_folder(&args.out);

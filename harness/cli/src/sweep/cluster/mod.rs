@@ -127,7 +127,7 @@ impl<'a> ClusterSweep<'a> {
         seed: u64,
         settings: Settings,
     ) -> Result<Self, String> {
-        let spec = case.config.cluster.as_ref().ok_or("only a cluster has steps")?;
+        let spec = case.config.cluster().ok_or("only a cluster has steps")?;
         if settings.keeps_faults && aimed_cluster(case).is_some() {
             return Err(
                 "--keep-faults: an aimed search has no faults that a seed decides; sweep the \
@@ -180,7 +180,7 @@ impl<'a> ClusterSweep<'a> {
         if let Some(history) = &mut record.history {
             history.steps.sweep = Some(plan.table.clone());
             let stores_values =
-                self.case.config.workload.iter().any(|load| load.model.stores_values());
+                self.case.config.workload().into_iter().any(|load| load.model.stores_values());
             let has_client = self.spec.application.is_none();
             if is_held && has_client && stores_values && history.count(kind::DUPLICATED).is_none() {
                 history.notes.push(HIDDEN_DUPLICATES.to_string());
@@ -259,7 +259,7 @@ impl<'a> ClusterSweep<'a> {
     /// come during the load, so the load is lengthened until it covers the recovery.
     fn plan_seconds(&self, plan: &Plan, first: &Trial, run: &Recorded, tried: &mut Tried) {
         let Settings { scope, second_kinds, .. } = &self.settings;
-        let mut after_ns = self.case.config.workload.as_ref().map_or(0, |load| load.after_ns);
+        let mut after_ns = self.case.config.workload().map_or(0, |load| load.after_ns);
         let mut run = Cow::Borrowed(run);
         loop {
             tried.misses_recovery =
@@ -315,7 +315,7 @@ impl<'a> ClusterSweep<'a> {
         if delay_ns > 0 {
             case.config.delay_inputs(&self.scenario.registry, delay_ns);
         }
-        if let Some(workload) = &mut case.config.workload {
+        if let Some(workload) = case.config.workload_mut() {
             workload.length_ns = workload.length_ns.max(length_ns);
         }
         case
@@ -325,7 +325,7 @@ impl<'a> ClusterSweep<'a> {
         let mut case = self.case_timed(trials.first().map(|it| it.timing).unwrap_or_default());
         for (place, trial) in trials.iter().enumerate() {
             case.config.faults.push(self.fault(trial, place == 0));
-            if let Some(workload) = &mut case.config.workload {
+            if let Some(workload) = case.config.workload_mut() {
                 workload.after_ns = workload.after_ns.max(trial.after_ns);
             }
         }

@@ -74,7 +74,7 @@ impl Test {
     fn judge_result(&self, result: &Result<Recorded, RunError>) -> Record {
         let scenario = &self.scenario;
         let case = &self.scenario.services[0];
-        let plan = &workload_run(&case.config, case.config.workload.as_ref().unwrap(), Seed(0), 0);
+        let plan = &workload_run(&case.config, case.config.workload().unwrap(), Seed(0), 0);
         let run = HistoryRun { scenario, case, plan, result, folder: Some("runs/0".to_string()) };
         judge(&run, RunId { seed: 0, stratum: None }, self.backend, self.checker.clone())
     }

@@ -50,7 +50,7 @@ pub struct SteppedApplication<'a> {
 impl<'a> SteppedApplication<'a> {
     /// `None` if the case is no application, or has no stepped fault.
     pub fn of(scenario: &'a Scenario, case: &'a ServiceCase) -> Option<Self> {
-        let spec = case.config.cluster.as_ref()?;
+        let spec = case.config.cluster()?;
         let application = spec.application.as_ref()?;
         let faults = &case.config.faults;
         let fault = faults.iter().position(|it| matches!(it.at, FaultAt::Stepped { .. }))?;

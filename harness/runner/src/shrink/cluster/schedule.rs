@@ -40,15 +40,15 @@ pub enum Part {
 
 impl Schedule {
     pub fn workload(&self) -> &Workload {
-        self.config.workload.as_ref().expect("a cluster has a workload")
+        self.config.workload().expect("a cluster has a workload")
     }
 
     pub fn workload_mut(&mut self) -> &mut Workload {
-        self.config.workload.as_mut().expect("a cluster has a workload")
+        self.config.workload_mut().expect("a cluster has a workload")
     }
 
     pub fn cluster(&self) -> &ClusterSpec {
-        self.config.cluster.as_ref().expect("it is a cluster")
+        self.config.cluster().expect("it is a cluster")
     }
 
     pub fn faults(&self) -> impl Iterator<Item = (&FaultConfig, &Period)> {

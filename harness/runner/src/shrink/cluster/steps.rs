@@ -187,7 +187,7 @@ fn reduce_load(search: &mut Search, other_seeds: u64) -> Option<()> {
     let clients = search.best.schedule.cluster().client.count;
     lower(search, 1, clients.into(), other_seeds, |schedule, count| {
         let mut fewer = schedule.clone();
-        if let Some(cluster) = &mut fewer.config.cluster {
+        if let Some(cluster) = fewer.config.cluster_mut() {
             cluster.client.count = count as u32;
         }
         fewer
