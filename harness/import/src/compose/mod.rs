@@ -39,6 +39,6 @@ pub fn import(file: &Path, out: &Path) -> Result<Imported, String> {
     Ok(Imported {
         name: roles::host_label(&project.name),
         scenario: text::scenario(&roles),
-        account: text::account(&roles, &replaced),
+        account: text::account(&project, &roles, &replaced),
     })
 }

@@ -44,16 +44,32 @@ impl Role {
     }
 }
 
+/// Why a scenario has no role for a service; `None` if it has one.
+pub fn why_left_out(service: &Service) -> Option<&'static str> {
+    let uses_docker = service.volumes.iter().any(|mount| mount.source.ends_with("docker.sock"));
+    if count(service) == 0 {
+        Some("it has no replicas")
+    } else if uses_docker && service.ports.is_empty() && service.build.is_none() {
+        Some("it works on Docker itself")
+    } else {
+        None
+    }
+}
+
+fn count(service: &Service) -> u32 {
+    let replicas = service.deploy.get("replicas").and_then(Value::as_u64);
+    service.scale.or(replicas.and_then(|count| count.try_into().ok())).unwrap_or(1)
+}
+
 /// The roles for a scenario in the folder `out`.
 pub fn of(project: &Project, out: &Path) -> Result<Vec<Role>, String> {
     let absolute = std::path::absolute(Path::new(".").join(out)).map_err(|it| it.to_string())?;
     let out = absolute.canonicalize().unwrap_or(absolute);
     let mut roles = Vec::new();
-    for (name, service) in &project.services {
+    for (name, service) in project.services.iter().filter(|(_, it)| why_left_out(it).is_none()) {
         let role = role(name, service, project, &out);
         roles.push(role.map_err(|why| format!("the service `{name}` {why}"))?);
     }
-    roles.retain(|role| role.count > 0);
     if roles.iter().all(|role| role.kind != Kind::Program) {
         return Err("it has only servers and tasks, and no application to test; add its service, \
                     or turn its profile on with COMPOSE_PROFILES"
@@ -77,14 +93,13 @@ fn role(name: &str, service: &Service, project: &Project, out: &Path) -> Result<
         ));
     }
     let kind = kinds::of(name, service, project);
-    let replicas = service.deploy.get("replicas").and_then(Value::as_u64);
     let mut role = Role {
         service: name.to_string(),
         name: host_label(name),
         kind,
         image,
         is_built: service.build.is_some(),
-        count: service.scale.or(replicas.and_then(|count| count.try_into().ok())).unwrap_or(1),
+        count: count(service),
         entrypoint: service.entrypoint.as_deref().map(script_of_words),
         start: service.command.as_deref().filter(|it| !it.is_empty()).map(script_of_words),
         ready: probe(service).filter(|_| kind == Kind::Program),
@@ -101,12 +116,14 @@ fn role(name: &str, service: &Service, project: &Project, out: &Path) -> Result<
     };
     role.hosts.remove(&role.name);
     role.ignored = ignored(service, &role);
-    if kind == Kind::MailCatcher {
+    let is_usable = |host: &String| {
+        let is_name = host.chars().all(|next| next.is_ascii_alphanumeric() || "-_.".contains(next));
         // The certificate of a stand-in can have only names with a domain.
-        let (kept, others) = role.hosts.into_iter().partition(|host| host.contains('.'));
-        role.hosts = kept;
-        role.ignored.extend(others.iter().map(|host| format!("the host name {host}")));
-    }
+        is_name && host != "localhost" && (kind != Kind::MailCatcher || host.contains('.'))
+    };
+    let (usable, others): (BTreeSet<String>, _) = role.hosts.into_iter().partition(is_usable);
+    role.hosts = usable;
+    role.ignored.extend(others.iter().map(|host| format!("the host name {host}")));
     Ok(role)
 }
 

@@ -79,6 +79,13 @@ fn places(name: &str, before: &str, text: &str) -> Vec<Range<usize>> {
     if is_secret(name, text) && places.is_empty() || OPTIONS.contains(&before) {
         places.push(0..text.len());
     }
+    // An account may be written as in `CREATE_SUPERUSER=name:password`.
+    if let Some((user, password)) = text.split_once(':').filter(|_| name.ends_with("USER"))
+        && user != password
+        && password.parse::<u32>().is_err()
+    {
+        places.push(user.len() + 1..text.len());
+    }
     let is_end = |next: char| next.is_whitespace() || "&;\"'".contains(next);
     for (at, separator) in text.match_indices(['=', ' ']) {
         let key = text[..at].rsplit(|last: char| is_end(last) || "?,".contains(last)).next();

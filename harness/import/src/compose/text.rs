@@ -1,7 +1,8 @@
 //! Writes the scenario, and the account that tells its reader how it was made.
 
 use super::kinds::Kind;
-use super::roles::Role;
+use super::project::Project;
+use super::roles::{Role, why_left_out};
 use std::collections::BTreeSet;
 use toml::Value;
 
@@ -89,15 +90,21 @@ fn lines<'a>(keys: impl IntoIterator<Item = (&'a str, Option<Value>)>) -> String
 }
 
 /// `replaced` has the names of the values that had secrets.
-pub fn account(roles: &[Role], replaced: &BTreeSet<String>) -> String {
-    let width = roles.iter().map(|role| role.service.len()).max().unwrap_or(0);
-    let row = |role: &Role, text: &str| wrapped(&format!("  {:width$}  ", role.service), text);
+pub fn account(project: &Project, roles: &[Role], replaced: &BTreeSet<String>) -> String {
+    let width = project.services.keys().map(String::len).max().unwrap_or(0);
+    let row = |service: &str, text: &str| wrapped(&format!("  {service:width$}  "), text);
     let mut text = "Services:\n".to_string();
     for role in roles {
-        text += &row(role, &describe(role));
+        text += &row(&role.service, &describe(role));
+    }
+    for (name, service) in &project.services {
+        text.extend(
+            why_left_out(service).map(|why| row(name, &format!("left out, because {why}"))),
+        );
     }
     let ignoring = roles.iter().filter(|role| !role.ignored.is_empty());
-    let ignored: String = ignoring.map(|role| row(role, &role.ignored.join(", "))).collect();
+    let ignored: String =
+        ignoring.map(|role| row(&role.service, &role.ignored.join(", "))).collect();
     if !ignored.is_empty() {
         text += &format!("\nIgnored:\n{ignored}");
     }
