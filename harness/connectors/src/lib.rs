@@ -18,6 +18,7 @@
 //! | `command`, `append`, `files` | scripts, files as inputs, and files as outputs |
 //! | `inventory` | the list of all places that have data |
 //! | `rows`, `delimited` | how records and CSV files become rows |
+//! | `login` | the arithmetic of logins, and the advice for a refused one |
 //! | `net`, `session` | sockets, and connections that stay open |
 //! | `pattern`, `ids` | patterns with `*`, and names without their generated ids |
 #![cfg(target_os = "linux")]

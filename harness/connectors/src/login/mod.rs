@@ -24,7 +24,8 @@ use std::fmt::Display;
 pub fn refused(answer: impl Display) -> String {
     let answer = answer.to_string();
     format!(
-        "{}. Set `user` and `password` in the server's recipe to a login that it accepts",
+        "{}. Set `user` and `password` in the server's recipe to a login that it accepts, or for \
+         an image the variables of its account in `vars`",
         answer.trim_end_matches('.')
     )
 }
