@@ -140,6 +140,8 @@ impl Check<'_> {
                 named.extend(numbers);
             }
         }
+        // All requests of a flow are about one row, so its values do not tell which of them shows.
+        named.retain(|message| !application.messages[*message].is_one_of_several());
         named
     }
 

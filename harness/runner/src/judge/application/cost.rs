@@ -2,7 +2,7 @@
 
 use super::expectation::Expectation;
 use super::latency;
-use aftermath_core::application::Source;
+use aftermath_core::application::{Application, Message, Source};
 use aftermath_core::cluster::ClusterSpec;
 use aftermath_core::computing::Sample;
 use aftermath_core::points::{Action, FileChange};
@@ -29,7 +29,11 @@ pub fn of_inputs(spec: &ClusterSpec, expectation: &Expectation) -> Option<Cost> 
     let own: BTreeSet<String> = own.map(|(node, _)| node).collect();
     let during =
         plain.history[0].invoked_ns..=last_input_ns.max(expectation.last_row_ns()) + TRAILING_NS;
-    let mut cost = Cost { inputs: inputs.clone().count() as u64, ..Cost::default() };
+    // A flow counts as one input.
+    let later_requests = later_requests(spec.application.as_ref()?);
+    let first_requests =
+        inputs.clone().filter(|it| !later_requests.contains(&it.call.value.as_text()));
+    let mut cost = Cost { inputs: first_requests.count() as u64, ..Cost::default() };
     for point in plain.points.list.iter().filter(|point| during.contains(&point.at_ns)) {
         if matches!(point.action, Action::File(FileChange::Sync, _)) {
             // The disk of a stand-in is aftermath's own.
@@ -59,6 +63,12 @@ pub fn of_inputs(spec: &ClusterSpec, expectation: &Expectation) -> Option<Cost> 
     }
     cost.latency_p99_ns = latency::p99_ns(spec.application.as_ref()?, plain);
     Some(cost)
+}
+
+/// The ids of the requests of flows, except for the first of each.
+fn later_requests(application: &Application) -> BTreeSet<Option<&str>> {
+    let is_later = |message: &&Message| message.flow.as_ref().is_some_and(|it| it.position > 0);
+    application.messages.iter().filter(is_later).map(|message| Some(&*message.id)).collect()
 }
 
 /// The sum of the bytes that were written after each input, at their rate between the first and the last

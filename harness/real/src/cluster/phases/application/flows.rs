@@ -94,19 +94,26 @@ impl Browser<'_> {
         let Some(login) = part.and_then(|part| part.login) else {
             return Ok(self.request(message, is_redelivery)?.0);
         };
-        if progress.sessions.lock().logins.contains_key(&login) {
+        let has_session = progress.sessions.lock().logins.contains_key(&login);
+        if has_session {
             let (delivery, reply) = self.request(message, is_redelivery)?;
             if !self.asks_for_login(message, &reply) {
                 return Ok(delivery);
             }
-            progress.run.note("the application forgot a login, which was made again".to_string());
         }
         match self.log_in(login)? {
-            Delivery::Acknowledged => Ok(self.request(message, is_redelivery)?.0),
+            Delivery::Acknowledged => {}
             // Whatever has become of the login, the request itself was not sent.
-            Delivery::Unknown(why) => Ok(Delivery::NotDelivered(why)),
-            failure => Ok(failure),
+            Delivery::Unknown(why) => return Ok(Delivery::NotDelivered(why)),
+            failure => return Ok(failure),
         }
+        let (mut delivery, reply) = self.request(message, is_redelivery)?;
+        if let Some(why) = delivery.error_mut().filter(|_| self.asks_for_login(message, &reply)) {
+            *why += ", also right after a new `login`";
+        } else if has_session {
+            progress.run.note("the application forgot a login, which was made again".to_string());
+        }
+        Ok(delivery)
     }
 
     fn request(&self, message: usize, is_redelivery: bool) -> Result<(Delivery, Reply)> {
