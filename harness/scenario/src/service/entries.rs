@@ -12,10 +12,8 @@ use std::cell::Cell;
 use std::path::Path;
 
 /// The keys whose tables the schema leaves unchecked.
-const FREE_TABLES: [&str; 11] = [
-    "vars", "settings", "reply", "routes", "values", "flow", "login", "body", "form", "headers",
-    "rows",
-];
+const FREE_TABLES: [&str; 9] =
+    ["vars", "settings", "reply", "routes", "values", "body", "form", "headers", "rows"];
 
 /// One entry, such as `[inputs.orders]`. It remembers whether an error was reported in it.
 pub struct Entry<'a> {
@@ -40,11 +38,7 @@ impl<'a> Entry<'a> {
             Value::String(recipe) => Map::from_iter([("use".to_string(), recipe.as_str().into())]),
             other => other.as_object()?.clone(),
         };
-        for (key, value) in &mut keys {
-            if FREE_TABLES.contains(&key.as_str()) && (value.is_object() || value.is_array()) {
-                restore_numbers(settings, &format!("{path}.{key}"), value);
-            }
-        }
+        restore_free_tables(settings, &path, &mut keys);
         let name = name.to_string();
         let is_valid = !keys.values().any(has_null);
         is_valid.then_some(Entry { settings, name, path, keys, has_error: Cell::new(false) })
@@ -168,6 +162,27 @@ fn damage(text: &str) -> Option<usize> {
         return Some(0);
     }
     text.find("\0\n\0").or(text.strip_suffix('\u{1a}').map(str::len))
+}
+
+/// Restores the numbers in the free tables among some keys, and in those of the requests that they list.
+fn restore_free_tables(settings: &Settings, path: &str, keys: &mut Map<String, Value>) {
+    for (key, value) in keys {
+        let path = format!("{path}.{key}");
+        match (key.as_str(), value) {
+            ("login", Value::Object(request)) => restore_free_tables(settings, &path, request),
+            ("login" | "flow", Value::Array(requests)) => {
+                for (index, request) in requests.iter_mut().enumerate() {
+                    if let Value::Object(request) = request {
+                        restore_free_tables(settings, &format!("{path}.{index}"), request);
+                    }
+                }
+            }
+            (key, value @ (Value::Object(_) | Value::Array(_))) if FREE_TABLES.contains(&key) => {
+                restore_numbers(settings, &path, value);
+            }
+            _ => {}
+        }
+    }
 }
 
 /// The document keeps no value of a float, so it is read from the text again. A value that JSON
