@@ -89,11 +89,11 @@ impl Application {
         &self.messages[..self.messages.len() - self.probe_length()]
     }
 
-    /// Whether a later message is worth overlapping with this one. Among the flows of one table, that
-    /// is the same request of another flow: the requests before it are then sent too.
+    /// Whether a later message is worth overlapping with this one. Of a flow, that is its last request,
+    /// because the requests before it are then sent too.
     pub fn may_overlap(&self, held: usize, later: usize) -> bool {
-        let [held, later] = [held, later].map(|message| self.messages[message].input);
-        held == later || self.inputs[held].name != self.inputs[later].name
+        let part = self.messages[later].flow.as_ref();
+        part.is_none_or(|part| part.position + 1 == part.length) && !self.is_same_flow(held, later)
     }
 
     /// The messages that an overlap has sent beside the held one, in their order.

@@ -96,8 +96,12 @@ fn with_answers(
         let sent = &observation.sent[*message];
         sent.acknowledged_ns.is_some() && sent.attempts() == 1
     };
+    let mut overlapping = Vec::new();
     for pair in observation.overlaps.iter().filter(|pair| pair.held != pair.rival) {
-        let both = [pair.held, pair.rival];
+        let rivals = serial.application.rivals_in(pair);
+        overlapping.extend(rivals.into_iter().map(|rival| [pair.held, rival]));
+    }
+    for both in overlapping {
         let reference = serial.with_copies(&vec![1; observation.sent.len()])?;
         let is_rejected = |message: &usize| reference.application.sent[*message].is_rejected;
         if both.iter().all(is_accepted) && both.iter().any(is_rejected) {
