@@ -3,7 +3,7 @@
 
 use super::threads::Lock;
 use aftermath_connectors::Reply;
-use aftermath_core::application::Application;
+use aftermath_core::application::{Application, Blank};
 use aftermath_core::workload::Recorded;
 use serde_json::Value;
 use std::cmp::Reverse;
@@ -37,8 +37,10 @@ impl Tokens {
                 issued.push(value.trim_matches('"'));
             }
         }
-        for (_, value) in reply.fields.iter().filter(|(name, _)| is_secret_name(name)) {
-            issued.extend(value.as_str());
+        for (name, value) in &reply.fields {
+            if is_secret_name(name) || is_sent_as_credential(application, login, name) {
+                issued.extend(value.as_str());
+            }
         }
         // A row that has the session of the wrong user must still differ.
         let has_several = application.logins.len() > 1;
@@ -101,6 +103,22 @@ impl Tokens {
             Value::Null | Value::Bool(_) | Value::Number(_) => {}
         }
     }
+}
+
+/// Whether requests have a field of their login in a header such as `Authorization`.
+fn is_sent_as_credential(application: &Application, login: usize, field: &str) -> bool {
+    let wanted = Blank::Login(field.to_string());
+    application.messages.iter().any(|message| {
+        let Some(part) = message.flow.as_ref().filter(|part| part.login == Some(login)) else {
+            return false;
+        };
+        let mut own = part.blanks.iter().enumerate().filter(|(_, blank)| **blank == wanted);
+        own.any(|(index, _)| {
+            let mut headers = message.headers.iter();
+            headers
+                .any(|(name, value)| is_secret_name(name) && value.contains(&Blank::marker(index)))
+        })
+    })
 }
 
 fn is_secret_name(name: &str) -> bool {
