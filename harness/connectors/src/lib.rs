@@ -45,6 +45,7 @@ mod sql;
 mod stand_ins;
 pub mod tls;
 
+pub use append::open_input_file;
 pub use connector::{Connector, Context, Reply, SendError, Skips};
 pub use http::blanks::Known;
 pub use http::errors::{OrderedError, refused_keys};
@@ -79,7 +80,7 @@ pub fn for_input(input: &Input, server: Option<&Server>, context: &Context) -> B
             Box::new(http::client::Client::new(&input.nodes, *port, context))
         }
         Destination::Command(_) => Box::new(command::Scripts::new(context)),
-        Destination::File(file) => Box::new(append::Appender::new(file, context)),
+        Destination::File(_) => Box::new(append::Appender::new(context)),
         Destination::Channel(_) | Destination::Sql => to_first_node(&input.nodes, server, context),
     }
 }

@@ -15,8 +15,10 @@ use crate::cluster::node::Node;
 use crate::cluster::node::disk::Disk;
 use crate::cluster::node::leaders::Leaders;
 use crate::cluster::run::{ClientSlot, Progress, Run};
-use crate::cluster::sandbox::{NO_VETH, trust};
+use crate::cluster::sandbox::{NO_VETH, layout, trust};
 use crate::cluster::threads::{Lock, in_parallel};
+use aftermath_connectors::open_input_file;
+use aftermath_core::application::Destination;
 use aftermath_core::check::Generator;
 use aftermath_core::cluster::ClusterSpec;
 use aftermath_core::hosts::InjectedFault;
@@ -30,6 +32,7 @@ pub fn build(spec: &ClusterSpec, plan: WorkloadPlan) -> io::Result<Run> {
     topology.create_files(spec, fence::PART)?;
     description::write(spec)?;
     trust::issue(spec)?;
+    create_input_files(spec)?;
     let network = Network::start(Switch::new(topology.sides(spec), plan.seed), spec.deterministic);
 
     // Hosts are built in parallel, because most of the time is spent waiting for the kernel.
@@ -68,6 +71,16 @@ pub fn build(spec: &ClusterSpec, plan: WorkloadPlan) -> io::Result<Run> {
         tokens: Default::default(),
         ending: Default::default(),
     })
+}
+
+/// Creates the files to which inputs append, so that a program can open them when it starts.
+fn create_input_files(spec: &ClusterSpec) -> io::Result<()> {
+    for input in spec.application.iter().flat_map(|application| &application.inputs) {
+        if let Destination::File(file) = &input.destination {
+            open_input_file(file, layout::outside(layout::SHARED).as_ref())?;
+        }
+    }
+    Ok(())
 }
 
 /// Explains why a host could not be connected to the switch.
