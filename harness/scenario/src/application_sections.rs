@@ -116,9 +116,9 @@ pub struct InputTable {
     /// first, a path is enough. They keep cookies, and can use `{reply.id}` from the previous reply,
     /// `{reply1.id}` from the first, and `{cookie.NAME}`.
     pub flow: Vec<RequestEntry>,
-    /// One request or a list of them, which are made before the inputs and once for each user. The
-    /// requests of `http` or `flow` get its cookies, and can use its fields as `{login.token}`.
-    pub login: Option<Requests>,
+    /// Requests like those of a `flow`, which are made before the inputs and once for each user. The
+    /// requests of `http` or `flow` get their cookies, and can use their fields as `{login.token}`.
+    pub login: Vec<RequestEntry>,
     /// Sends each row to this topic of Kafka.
     pub topic: Option<String>,
     /// Sends each row to this stream of Redis, or to this subject of NATS.
@@ -162,15 +162,6 @@ pub struct InputTable {
     /// Whether a message is retried if its outcome is unknown, as after a timeout.
     #[default = true]
     pub resend: bool,
-}
-
-/// One request, or a list of them.
-#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
-#[serde(untagged)]
-#[schemars(inline)]
-pub enum Requests {
-    Many(Vec<RequestEntry>),
-    One(RequestEntry),
 }
 
 /// A method and a URL, or a table that has them.

@@ -169,7 +169,6 @@ fn restore_free_tables(settings: &Settings, path: &str, keys: &mut Map<String, V
     for (key, value) in keys {
         let path = format!("{path}.{key}");
         match (key.as_str(), value) {
-            ("login", Value::Object(request)) => restore_free_tables(settings, &path, request),
             ("login" | "flow", Value::Array(requests)) => {
                 for (index, request) in requests.iter_mut().enumerate() {
                     if let Value::Object(request) = request {

@@ -4,7 +4,7 @@ use super::blanks::Blanks;
 use super::messages::{self, Target};
 use super::places;
 use super::rows::InputRow;
-use crate::application_sections::{Body, InputTable, RequestEntry, RequestTable, Requests};
+use crate::application_sections::{Body, InputTable, RequestEntry, RequestTable};
 use crate::service::entries::Entry;
 use aftermath_core::application::{Application, Destination, FlowPart, Login, Message};
 use aftermath_core::cluster::ClusterSpec;
@@ -36,11 +36,8 @@ impl Flow {
         entry.reject("on", "a request", "the URL names the role or the node: remove it");
         entry.reject("key", "a request", "it is the key of a Kafka record: remove it");
         let mut flow = Flow { login: Vec::new(), requests: Vec::new() };
-        let of_login = match &table.login {
-            None => Vec::new(),
-            Some(Requests::One(request)) => vec![("login.".to_string(), keys_of(request))],
-            Some(Requests::Many(requests)) => listed(entry, "login", requests)?,
-        };
+        let of_login =
+            if entry.has("login") { listed(entry, "login", &table.login)? } else { Vec::new() };
         for (place, mut keys) in of_login {
             // A login is made once, so it has neither the body nor the key of a row.
             if keys.body.is_none() && keys.form.is_none() {

@@ -26,7 +26,7 @@ pub fn add(
     let table: InputTable = entry.parse()?;
     let (kind, text) = entry.kind(DESTINATIONS, "input")?;
     let read_rows = || rows::read(entry, &table, reader, &spec.folder);
-    let messages = if kind == "flow" || (kind == "http" && table.login.is_some()) {
+    let messages = if kind == "flow" || (kind == "http" && entry.has("login")) {
         let flow = Flow::read(entry, &table, spec);
         let rows = read_rows();
         flow?.add_to(application, entry, table.resend, &rows?)?
