@@ -31,6 +31,9 @@ const POLL: Duration = Duration::from_millis(20);
 /// first has either finished or is waiting for the application.
 const SCRIPT_HEAD_START: Duration = Duration::from_millis(5);
 
+const TOO_LATE: &str = "a request was answered before the other flow had come to the same request, \
+    so those two did not overlap at this step";
+
 /// Starts the rival of the fault with this number, and returns when it is about to be sent.
 pub fn start(progress: &'static Progress, fault: usize) -> Result<()> {
     let run = progress.run;
@@ -108,6 +111,7 @@ fn send_both(progress: &'static Progress, pair: Overlapped, hold_end: Instant) -
         let sent = attempt(progress, &sender, *earlier)?;
         run.recorded.lock().application.sent[*earlier].add(sent);
     }
+    note_if_too_late(progress, &pair);
     let first_attempt = attempt(progress, &sender, pair.rival)?;
     let was_delivered = first_attempt.attempts() > 0;
     sleep_until(hold_end);
@@ -152,6 +156,16 @@ fn send_both(progress: &'static Progress, pair: Overlapped, hold_end: Instant) -
     let overlaps = &mut run.recorded.lock().application.overlaps;
     overlaps.last_mut().expect("it was claimed").is_put_off = true;
     Ok(())
+}
+
+/// A request that has only just arrived is not held up. It may then finish while the other flow is
+/// still on its way to the same request, and a race between those two stays unseen.
+fn note_if_too_late(progress: &Progress, pair: &Overlapped) {
+    let [held, rival] = [pair.held, pair.rival].map(|it| &progress.application.messages[it]);
+    let has_finished = !pair.was_answered && !progress.turns.lock().is_in_flight;
+    if pair.lead > 0 && held.input == rival.input && has_finished {
+        progress.run.note(TOO_LATE.to_string());
+    }
 }
 
 /// Sends a message once, unless its flow has not come so far.
