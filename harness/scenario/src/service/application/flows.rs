@@ -218,8 +218,10 @@ fn located(entry: &Entry, place: &str, key: &str) -> String {
     let is_written = |path: &String| {
         entry.settings.get(&format!("{}.{path}", entry.path)).is_some_and(|it| *it != Value::Null)
     };
-    let mut paths = [format!("{place}{key}"), key.to_string()].into_iter();
-    paths.find(is_written).unwrap_or_else(|| place.trim_end_matches('.').to_string())
+    let is_inherited = place.starts_with("flow") && key.starts_with("headers");
+    let of_input = is_inherited.then(|| key.to_string());
+    let mut paths = [format!("{place}{key}")].into_iter().chain(of_input);
+    paths.find(is_written).unwrap_or_else(|| place.strip_suffix('.').unwrap_or(key).to_string())
 }
 
 fn target(text: &str, previous: Option<&Target>, spec: &ClusterSpec) -> Result<Target, Problem> {
