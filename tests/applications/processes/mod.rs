@@ -8,6 +8,8 @@
 //! | `races` | requests that overlap |
 //! | `production` | calls that fail, deploys, late steps, and slow or dead programs |
 //! | `refusals` | inputs that are refused after a crash |
+//! | `flows` | inputs with a login and several requests, and those that append to a file |
+//! | `third_parties` | stand-ins with real names, over TLS and for mail |
 //! | `polls` | outputs that change by a timer or with the date |
 //! | `unwatched` | outputs that miss data, and discovered ones |
 //! | `recipe` | the cache of a recipe's data |
@@ -16,6 +18,7 @@
 //! | `orders` | the four designs of `scenarios/applications/orders` |
 
 mod consumer;
+mod flows;
 mod machine;
 mod mistakes;
 mod orders;
@@ -27,4 +30,5 @@ mod recipe;
 mod recovery_times;
 mod refusals;
 mod template;
+mod third_parties;
 mod unwatched;

@@ -1,11 +1,13 @@
 //! Scenarios with `[servers]`, `[inputs]` and `[outputs]`: what they are read as, their errors, how
 //! they are written again, and their secrets. No test here starts a process.
 
+mod flows;
 mod inputs;
 mod mistakes;
 mod saved;
 mod secrets;
 mod servers;
+mod stand_ins;
 mod written;
 
 use crate::support::Scratch;

@@ -8,10 +8,10 @@ use std::net::{Shutdown, TcpListener};
 use std::thread::{self, JoinHandle};
 use std::time::Duration;
 
-const HOST: &str = "127.0.0.1";
+pub const HOST: &str = "127.0.0.1";
 
 /// Answers one connection, and returns the port and a handle for the request.
-fn answer(response: &str) -> (u16, JoinHandle<String>) {
+pub fn answer(response: &str) -> (u16, JoinHandle<String>) {
     let listener = TcpListener::bind((HOST, 0)).unwrap();
     let port = listener.local_addr().unwrap().port();
     let response = response.to_string();
@@ -26,7 +26,7 @@ fn answer(response: &str) -> (u16, JoinHandle<String>) {
     (port, server)
 }
 
-fn post(port: u16) -> Destination {
+pub fn post(port: u16) -> Destination {
     Destination::Http { method: "POST".to_string(), port }
 }
 

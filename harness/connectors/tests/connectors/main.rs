@@ -5,9 +5,11 @@
 mod brokers;
 mod commands;
 mod files;
+mod flows;
 mod http;
 mod logins;
 mod old_redis;
+mod smtp;
 mod sqlite;
 mod stand_in;
 mod support;

@@ -5,7 +5,7 @@ use aftermath_connectors::{
     Connector, OrderedError, Skips, refused_keys, serve_stand_in, to_server,
 };
 use aftermath_core::application::Source;
-use aftermath_core::servers::{Protocol, Server, StandIn};
+use aftermath_core::servers::{Protocol, Route, Server, StandIn};
 use std::fs::{self, File};
 use std::io::{Read, Write};
 use std::net::{Shutdown, TcpListener, TcpStream};
@@ -30,6 +30,7 @@ impl Bank {
             status: 201,
             reply: r#"{"id": {call}}"#.to_string(),
             delay_ns,
+            routes: vec![route("* /refunds*", 404), route("POST /refunds/*/undo", 402)],
             ..StandIn::default()
         };
         let listener = TcpListener::bind((HOST, 0)).unwrap();
@@ -56,6 +57,10 @@ impl Bank {
     fn calls(&mut self, pattern: &str) -> String {
         shown(&mut *self.connector, &Source::Calls(pattern.to_string()))
     }
+}
+
+fn route(pattern: &str, status: u16) -> Route {
+    Route { pattern: pattern.to_string(), status, reply: "no {call}".to_string() }
 }
 
 fn charge(key: &str, n: u32) -> String {
@@ -188,4 +193,15 @@ fn skipped_numbers_show_in_the_reply_and_in_the_row() {
     assert_has(bank.ask(&charge("b", 2)), r#"{"id": 1002}"#);
     let rows = "#call=1 method=POST n=1 path=/charges | #call=1002 method=POST n=2 path=/charges";
     assert_eq!(bank.calls("*"), rows);
+}
+
+#[test]
+fn the_longest_route_that_matches_gives_the_reply() {
+    let folder = Folder::new();
+    let bank = Bank::start(&folder, 0);
+    for (number, (path, status)) in (1..).zip([("/refunds/7/undo?a=1", 402), ("/refunds/7", 404)]) {
+        let response = bank.ask(&format!("POST {path} HTTP/1.0\r\n\r\n"));
+        assert!(response.starts_with(&format!("HTTP/1.1 {status} ")), "{response}");
+        assert!(response.ends_with(&format!("no {number}")), "{response}");
+    }
 }
