@@ -96,6 +96,6 @@ fn the_password_of_a_login_is_masked_and_found_again() {
         let case = config(load(&scratch, "shop.toml", &text));
         let (written, again) = write_and_read(&scratch, "report/scenario.toml", &case);
         assert!(!written.contains("hush") && written.contains("{login.token}"), "{written}");
-        assert_eq!(again.cluster, case.cluster);
+        assert_eq!(again.cluster(), case.cluster());
     }
 }
