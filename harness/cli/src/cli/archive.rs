@@ -24,12 +24,6 @@ pub fn check<'a>(case: AnyCase<'a>, file: &Path) -> Result<&'a ServiceCase, Usag
             "--archive is for clusters, which have [[nodes]]; send this scenario and its seed",
         ));
     };
-    if spec.application.is_some() {
-        return Err(wrong(
-            "--archive is for clusters with a client and a workload; an application is judged by \
-             several runs, so send its folder and the seed",
-        ));
-    }
     if !spec.deterministic {
         return Err(wrong(
             "--archive needs a run that repeats; add --deterministic, or send the folder of the \

@@ -118,7 +118,14 @@ impl Hosts for Cluster {
         self.check(request)?;
         let plan = workload(request)?;
         let spec = self.unpacked()?;
-        let mut recorded = sandbox::run(&spec.for_plan(plan.application.as_ref()), plan)?;
+        let mut of_run = spec.for_plan(plan.application.as_ref());
+        // An archive has the disks of the broken run, and not those of the runs that judge it.
+        if spec.archiving.disks.is_some()
+            && plan.application.as_ref().is_some_and(|it| it.is_reference)
+        {
+            of_run.to_mut().archiving.disks = None;
+        }
+        let mut recorded = sandbox::run(&of_run, plan)?;
         reference::check_blame(spec, plan, &mut recorded);
         Ok(Response::Workload(recorded))
     }

@@ -10,7 +10,6 @@ use crate::os::cache;
 use crate::os::guard::remove_folder;
 use aftermath_core::cache::{ABOUT_FILE, PREPARED};
 use aftermath_core::cluster::{ClusterSpec, Role};
-use aftermath_core::finding::Archiving;
 use aftermath_core::hash::TraceHash;
 use aftermath_core::image::VolumeSource;
 use aftermath_core::servers::Protocol;
@@ -68,8 +67,9 @@ pub fn provide(
         return;
     }
     let target = run_folder.join(layout::PREPARED);
-    // A run for an archive must list the files that the first start reads.
-    let shelf = cache::shelf(PREPARED).filter(|_| spec.archiving == Archiving::default());
+    // A run for an archive must list the mounted files that the first start reads.
+    let lists_files = spec.archiving.footprint.is_some() && !bind_mounts(spec).is_empty();
+    let shelf = cache::shelf(PREPARED).filter(|_| !lists_files);
     let provided = match shelf {
         Some(shelf) => from_cache(spec, &shelf, &target, make),
         None => make(&|made| copy_disks(spec, &made.join(layout::SOURCE), &target)),
@@ -121,13 +121,21 @@ fn key(spec: &ClusterSpec) -> io::Result<u64> {
     let mut hash = TraceHash::default();
     (env!("CARGO_PKG_VERSION"), spec.deterministic, &spec.vars).hash(&mut hash);
     serde_json::to_string(&spec.roles)?.hash(&mut hash);
-    let kept = spec.roles.iter().filter(|role| keeps(spec, role));
-    for volume in kept.filter_map(Role::unpacked).flat_map(|image| &image.volumes) {
-        if let VolumeSource::Bind(source) = &volume.source {
-            hash_of_files(&spec.folder.join(source))?.hash(&mut hash);
-        }
+    for source in bind_mounts(spec) {
+        hash_of_files(&spec.folder.join(source))?.hash(&mut hash);
     }
     Ok(hash.finish())
+}
+
+/// The sources of the bind mounts of the roles in a snapshot.
+fn bind_mounts(spec: &ClusterSpec) -> Vec<&String> {
+    let kept = spec.roles.iter().filter(|role| keeps(spec, role));
+    let volumes = kept.filter_map(Role::unpacked).flat_map(|image| &image.volumes);
+    let sources = volumes.filter_map(|volume| match &volume.source {
+        VolumeSource::Bind(source) => Some(source),
+        VolumeSource::Own | VolumeSource::Shared(_) => None,
+    });
+    sources.collect()
 }
 
 /// A command looks at each bind mount once, so that all its runs start from the same snapshot.
