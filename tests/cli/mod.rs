@@ -6,7 +6,6 @@ mod action;
 mod aliases;
 mod campaign;
 mod check;
-mod compose;
 mod conditions;
 mod demand;
 mod engine_config;

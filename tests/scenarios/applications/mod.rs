@@ -1,6 +1,7 @@
 //! Scenarios with `[servers]`, `[inputs]` and `[outputs]`: what they are read as, their errors, how
 //! they are written again, and their secrets. No test here starts a process.
 
+mod compose;
 mod flows;
 mod inputs;
 mod mistakes;

@@ -1,8 +1,9 @@
 //! `aftermath init app --from`, with a Compose file that is already resolved.
 
-use crate::support::{PROGRAM, Ran, Scratch, assert_fits, command, finish, load, text_of};
+use crate::support::{PROGRAM, Ran, Scratch, assert_fits, command, finish, text_of};
 use aftermath_core::cluster::{ClusterSpec, Role};
 use aftermath_core::image::plain_words;
+use aftermath_scenario::load_file;
 
 const RESOLVED: &str = include_str!("compose.json");
 
@@ -18,7 +19,7 @@ fn imported(name: &str) -> (Ran, String, ClusterSpec) {
     let scratch = Scratch::new(name);
     scratch.write("compose.json", RESOLVED);
     let ran = init(&scratch, "compose.json").exits(0);
-    let scenario = load(&scratch.at("blog.toml"));
+    let scenario = load_file(scratch.at("blog.toml").as_ref(), &super::registry()).unwrap();
     let spec = scenario.services[0].config.cluster().unwrap().clone();
     (ran, text_of(&scratch.at("blog.toml")), spec)
 }
