@@ -128,6 +128,21 @@ jobs:
           target/release/aftermath run scenarios/real/queue.toml --engine rabbitmq
           --strategy at-least-once --seeds 0..2 || [ $? -eq 3 ]
 
+  official-images:
+    name: the shop, from official images
+    runs-on: ubuntu-latest
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v4
+      - run: rustup toolchain install "$RUST" --profile minimal --no-self-update
+      - run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
+      - run: cargo "+$RUST" build --release --locked --features https
+      - run: docker compose pull --ignore-buildable && docker compose build
+        working-directory: scenarios/applications/compose
+      - run: python3 -B tests/images/shop.py target/release/aftermath target/shop
+      - run: sed -n 's/.*image = "\([^"]*\)".*/\1/p' tests/images/official.toml | xargs -n 1 docker pull
+      - run: target/release/aftermath run tests/images/official.toml --seeds 0..1
+
   advisories:
     name: security advisories
     runs-on: ubuntu-latest

@@ -13,12 +13,14 @@
 //! | `polls` | outputs that change by a timer or with the date |
 //! | `unwatched` | outputs that miss data, and discovered ones |
 //! | `recipe` | the cache of a recipe's data |
+//! | `images/` | nodes and servers from container images, and their cache |
 //! | `mistakes` | the errors for an application that cannot be judged |
 //! | `machine` | the errors on a machine that cannot sweep |
 //! | `orders` | the four designs of `scenarios/applications/orders` |
 
 mod consumer;
 mod flows;
+mod images;
 mod machine;
 mod mistakes;
 mod orders;

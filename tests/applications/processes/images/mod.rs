@@ -1,0 +1,192 @@
+//! Nodes from container images. `saved` makes the image of these tests, and `wide` has those that
+//! need the images of `tests/images/build`.
+
+mod saved;
+mod wide;
+
+use super::project::Project;
+use crate::support::{PROGRAM, Ran, Scratch, finish, text_of};
+use std::fs;
+use std::os::unix::fs::PermissionsExt;
+
+const SCENARIO: &str = r#"
+drain_within = "3s"
+
+[[nodes]]
+role = "migrate"
+image = "worker:1"
+once = true
+start = 'read -r schema </conf/schema; echo "$schema" >/shared/schema; echo migrating'
+volumes = ["shared:/shared", "./conf:/conf"]
+
+[[nodes]]
+role = "worker"
+image = "worker:1"
+after = ["migrate"]
+volumes = ["shared:/shared"]
+vars = { ACK_FIRST = "" }
+
+[inputs.jobs]
+command = 'echo "$INPUT_N" >"$RUN/shared/job-$INPUT_N"'
+count = 2
+
+[outputs.done]
+files = "data/out.txt"
+guarantee = "at-least-once"
+"#;
+
+const RUN: [&str; 4] = ["run", "app.toml", "--seeds", "0..1"];
+
+fn project() -> Project {
+    let folder = Scratch::new("images");
+    folder.write("app.toml", SCENARIO);
+    fs::create_dir(folder.at("conf")).unwrap();
+    folder.write("conf/schema", "v1\n");
+    folder.write("images.tar", saved::worker("amd64", "hello").archive);
+    Project { folder }
+}
+
+/// Runs the scenario, which holds only if the worker has seen these surroundings.
+#[track_caller]
+fn sees(project: &Project, surroundings: &str) -> Ran {
+    let text = text_of(&project.folder.at("app.toml"));
+    let rows =
+        format!("rows = [{{ value = '1 {surroundings}' }}, {{ value = '2 {surroundings}' }}]");
+    project
+        .folder
+        .write("stated.toml", text.replace("guarantee =", &format!("{rows}\nguarantee =")));
+    with_own_docker(project, &["run", "stated.toml", "--seeds", "0..1"]).exits(0)
+}
+
+/// Runs the program with the scripts `bin/docker` and `bin/podman` in the place of this machine's
+/// engines. Unless a test has written them, they know no image.
+fn with_own_docker(project: &Project, arguments: &[&str]) -> Ran {
+    fs::create_dir_all(project.folder.at("bin")).unwrap();
+    for engine in ["bin/docker", "bin/podman"] {
+        if !fs::exists(project.folder.at(engine)).unwrap() {
+            project.folder.write(engine, "#!/bin/sh\necho No such image >&2\nexit 1\n");
+        }
+        fs::set_permissions(project.folder.at(engine), fs::Permissions::from_mode(0o755)).unwrap();
+    }
+    let mut command = project.command(PROGRAM);
+    command.args(arguments).env("PATH", format!("{}:/usr/bin:/bin", project.folder.at("bin")));
+    finish(command)
+}
+
+#[test]
+#[ignore = "gate"]
+fn a_node_gets_the_settings_of_its_image_and_the_cache_follows_each_change() {
+    let project = project();
+    sees(&project, "hello entered 999 /srv v1 seeded clean").complains("unpacking worker:1");
+    let again = sees(&project, "hello entered 999 /srv v1 seeded clean");
+    assert!(!again.stderr.contains("unpacking"), "{}", again.stderr);
+
+    project.folder.write("conf/schema", "v2\n");
+    sees(&project, "hello entered 999 /srv v2 seeded clean");
+    project.folder.write("images.tar", saved::worker("amd64", "hi").archive);
+    sees(&project, "hi entered 999 /srv v2 seeded clean");
+    let replacing =
+        "entrypoint = '/worker'\nworkdir = '/data'\nuid = 7\nvars = { GREETING = 'ho' }";
+    project.edit("app.toml", "vars = { ACK_FIRST = \"\" }", replacing);
+    sees(&project, "ho  7 /data v2 seeded clean");
+
+    let listed = project.aftermath(&["list", "cache"]).exits(0).stdout;
+    assert_eq!((listed.matches("worker:1").count(), listed.matches("migrate in").count()), (2, 4));
+    let own = project.folder.write("cache/images/notes.txt", "mine");
+    project.aftermath(&["list", "cache", "--clear"]).exits(0);
+    assert!(project.aftermath(&["list", "cache"]).stdout.contains("is empty"));
+    assert_eq!(text_of(&own), "mine");
+}
+
+#[test]
+#[ignore = "gate"]
+fn an_image_is_saved_from_docker_once_and_never_pulled() {
+    let project = project();
+    fs::rename(project.folder.at("images.tar"), project.folder.at("engine.tar")).unwrap();
+    with_own_docker(&project, &RUN).exits(2).complains("docker pull worker:1");
+
+    let script = format!(
+        "#!/bin/sh\necho \"$1\" >>asked\ncase $1 in\nimage) echo sha256:{} ;;\n\
+         save) /bin/cp engine.tar \"$3\" ;;\nesac\n",
+        "ab".repeat(32)
+    );
+    project.folder.write("bin/docker", script);
+    for _ in 0..2 {
+        sees(&project, "hello entered 999 /srv v1 seeded clean");
+    }
+    assert_eq!(text_of(&project.folder.at("asked")), "image\nsave\nimage\n");
+}
+
+#[test]
+#[ignore = "gate"]
+fn an_image_that_cannot_run_gets_an_error_with_the_cause() {
+    let project = project();
+    project.edit("app.toml", "vars = { ACK_FIRST = \"\" }", "start = 'chown 5 /data && /worker'");
+    with_own_docker(&project, &RUN).exits(2).complains("two users");
+    project.edit("app.toml", "chown 5 /data && /worker", "/missing");
+    with_own_docker(&project, &RUN).exits(2).complains("/missing");
+
+    project.folder.write("images.tar", saved::worker("arm64", "hello").archive);
+    with_own_docker(&project, &RUN).exits(2).complains("linux/arm64");
+    let mut damaged = saved::worker("amd64", "damaged").archive;
+    let seed = damaged.windows(7).position(|bytes| bytes == b"seeded\n").unwrap();
+    damaged[seed] = b'w';
+    project.folder.write("images.tar", &damaged);
+    with_own_docker(&project, &RUN).exits(2).complains("layer 1 is damaged");
+    project.folder.write("images.tar", &damaged[..damaged.len() / 2]);
+    with_own_docker(&project, &RUN).exits(2).complains("docker save");
+}
+
+#[test]
+#[ignore = "gate"]
+fn a_stop_sends_the_signal_of_the_image() {
+    let project = project();
+    let stop = "[outputs.signals]\nfiles = 'data/signals.txt'\nrows = []\n\n\
+                [[fault]]\nprocess-stop = { node = 'worker' }\nat = '1500ms'\nfor = '1s'\n\n[outputs.done]";
+    project.edit("app.toml", "[outputs.done]", stop);
+    assert!(with_own_docker(&project, &RUN).exits(1).unwrapped().contains("stopped"));
+}
+
+#[test]
+#[ignore = "gate"]
+fn a_power_loss_proves_nothing_about_data_outside_the_volumes() {
+    let project = project();
+    let loss =
+        "[[fault]]\npower-loss = { node = 'worker' }\nat = '1500ms'\nfor = '1s'\n\n[outputs.done]";
+    project.edit("app.toml", "[outputs.done]", loss);
+    // The shell syncs nothing, so the output must lie where no power loss reaches.
+    project.edit("app.toml", "data/out.txt", "$RUN/shared/out.txt");
+    project.edit("app.toml", "vars = { ", "vars = { OUT = '/shared/out.txt', ");
+    project.edit("app.toml", "ACK_FIRST = \"\"", "COPY = '/srv/out.txt'");
+    let ran = with_own_docker(&project, &RUN).exits(3);
+    assert!(ran.unwrapped().contains("writes to /srv/out.txt"), "{}", ran.stdout);
+}
+
+#[test]
+#[ignore = "gate"]
+fn a_finding_replays_from_its_archive_only_with_the_same_image() {
+    let project = project();
+    project.edit("app.toml", "ACK_FIRST = \"\"", "ACK_FIRST = 'yes'");
+    let sweep = ["sweep", "app.toml", "--faults", "process-crash", "--step", "truncate"];
+    with_own_docker(&project, &sweep).exits(1);
+    let broken = project.records().into_iter().find(|record| record.counts.lost > 0).unwrap();
+    let mut packing: Vec<&str> = broken.replay.split(' ').skip(1).collect();
+    packing.extend(["--archive", "lost.tar.gz"]);
+    let packed = with_own_docker(&project, &packing).exits(0);
+    assert!(packed.unwrapped().contains("conf/schema"), "{}{}", packed.stdout, packed.stderr);
+
+    let receiver = Project { folder: Scratch::new("images-receiver") };
+    let archive = project.folder.at("lost.tar.gz");
+    let replay = ["replay", &archive, "--trust"];
+    with_own_docker(&receiver, &replay).exits(2).complains("docker pull worker:1");
+    let original = saved::worker("amd64", "hello");
+    let manifest = text_of(&receiver.folder.at("aftermath-out/unpacked-archive/finding.json"));
+    assert!(manifest.contains(&original.digest), "{manifest}");
+
+    receiver.folder.write("images.tar", saved::worker("amd64", "other").archive);
+    with_own_docker(&receiver, &replay).exits(2).complains("--use worker:1=worker:1");
+    with_own_docker(&receiver, &[&replay[..], &["--use", "worker:1=worker:1"]].concat()).exits(1);
+    receiver.folder.write("images.tar", original.archive);
+    let ran = with_own_docker(&receiver, &replay).exits(1);
+    assert!(ran.unwrapped().contains("same trace hash"), "{}", ran.stdout);
+}
