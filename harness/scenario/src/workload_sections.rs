@@ -204,8 +204,8 @@ pub struct Nodes {
     #[schemars(range(min = 1, max = HOSTS_MAX))]
     pub count: u32,
     /// The script that runs a node in the foreground. The node is down when it exits. With an
-    /// `image`, it replaces the image's command, and is otherwise required.
-    #[schemars(example = &"redis-server --bind $IP")]
+    /// `image`, it replaces the image's command.
+    #[schemars(required, example = &"redis-server --bind $IP", extend("x-instead" = ["image"]))]
     pub start: Option<String>,
     /// The container image in which all scripts run: a name, or the path of an archive or an OCI
     /// folder.

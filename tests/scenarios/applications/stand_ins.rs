@@ -29,7 +29,7 @@ fn mistakes_are_shown_in_their_line() {
     for (lines, expected) in [
         ("a = { use = 'http', hosts = ['https://api.example.com'] }", "is no domain name"),
         ("a = { use = 'smtp', hosts = ['db'] }", "is no domain name"),
-        ("a = { use = 'redis', hosts = ['a.example'] }", "it is for the stand-ins"),
+        ("a = { use = 'kafka', hosts = ['a b'] }", "is not a host name"),
         ("a = { use = 'smtp', status = 500 }", "does not apply to the recipe `smtp`"),
         ("a = { use = 'http', routes = { charges = {} } }", "can match no call"),
         ("a = { use = 'http', routes = { '/a' = 'ok' } }", "a route is a table"),

@@ -1,3 +1,5 @@
+//! Layers as they come from Docker, and as an attacker would write them.
+
 use super::layer::{Limits, Unpacker};
 use super::source::full_name;
 use crate::os::guard::{new_folder, remove_folder};

@@ -174,15 +174,10 @@ fn role(settings: &Settings, number: usize) -> Option<Role> {
     })
 }
 
-/// Reports the keys of a role that need or exclude another one.
+/// Reports the keys of a role that exclude each other.
 fn check_combinations(settings: &Settings, path: &str) {
     let is_unset = |value: &Value| *value == false || value.as_array().is_some_and(Vec::is_empty);
     let has = |key: &str| settings.get(&format!("{path}.{key}")).is_some_and(|it| !is_unset(it));
-    if !has("start") && !has("image") {
-        let help = "add the script that runs the node, such as start = \"redis-server --bind $IP\", \
-                    or an `image`";
-        settings.key_error(path, Problem::new(format!("`{path}.start` is missing")).help(help));
-    }
     let exclusions = [
         ("image", "private", "list the folder in `volumes`"),
         ("image", "prepare", "put its commands into `start`"),

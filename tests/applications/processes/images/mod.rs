@@ -180,7 +180,7 @@ fn a_finding_replays_from_its_archive_only_with_the_same_image() {
     let replay = ["replay", &archive, "--trust"];
     with_own_docker(&receiver, &replay).exits(2).complains("docker pull worker:1");
     let original = saved::worker("amd64", "hello");
-    let manifest = text_of(&receiver.folder.at("aftermath-out/unpacked-archive/finding.json"));
+    let manifest = text_of(&receiver.folder.at("aftermath-replay/unpacked-archive/finding.json"));
     assert!(manifest.contains(&original.digest), "{manifest}");
 
     receiver.folder.write("images.tar", saved::worker("amd64", "other").archive);
@@ -188,5 +188,5 @@ fn a_finding_replays_from_its_archive_only_with_the_same_image() {
     with_own_docker(&receiver, &[&replay[..], &["--use", "worker:1=worker:1"]].concat()).exits(1);
     receiver.folder.write("images.tar", original.archive);
     let ran = with_own_docker(&receiver, &replay).exits(1);
-    assert!(ran.unwrapped().contains("same trace hash"), "{}", ran.stdout);
+    assert!(ran.unwrapped().contains("with the sender's trace"), "{}", ran.stdout);
 }

@@ -25,7 +25,7 @@ SCHEMA = f"""
     create table if not exists sessions (key);
     create table if not exists carts (id integer primary key, ref, paid default 0);
     create table if not exists coupons (cart primary key);
-    create table if not exists stock as select {os.environ.get("STOCK", 100)} as items"""
+    create table if not exists stock as select {os.environ.get("STOCK", "100")} as items"""
 sessions_in_memory = set()
 carts_in_memory = {}
 
