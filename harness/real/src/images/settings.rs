@@ -89,8 +89,9 @@ fn volumes(stored: &Stored, image: &Image) -> io::Result<Vec<Volume>> {
     let mut by_target = BTreeMap::new();
     for (target, source) in declared.chain(written) {
         let resolved = Path::new("/").join(tree::resolve(&stored.root, target.as_ref())?);
-        // These hold nothing that must last, and aftermath has its own files in /run.
-        if !["/", "/run", "/tmp"].iter().any(|folder| resolved == Path::new(folder)) {
+        // An image declares these as volumes only to make them writable.
+        let is_scratch = ["/run", "/tmp"].iter().any(|folder| resolved == Path::new(folder));
+        if resolved.parent().is_some() && !(is_scratch && *source == VolumeSource::Own) {
             by_target.insert(resolved, source.clone());
         }
     }

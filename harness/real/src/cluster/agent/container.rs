@@ -1,25 +1,22 @@
 //! Turns the file system of a host into that of its image. The agent enters the image itself, so all
 //! that it starts runs in there, and needs no program of the machine.
 
-use crate::cluster::sandbox::mounts::{Saved, bind, mount_overlay};
+use crate::cluster::sandbox::mounts::{Saved, mount_overlay};
 use crate::cluster::sandbox::prepared::copy_folder;
 use crate::cluster::sandbox::{layout, trust};
-use crate::images::SHELL;
+use crate::images::{SHELL, tree};
 use crate::os::installed::find_in;
 use aftermath_core::image::{Unpacked, VolumeSource, plain_words};
 use nix::mount::{MntFlags, umount2};
 use nix::unistd::pivot_root;
-use std::fs;
-use std::io;
+use std::fs::{self, File};
+use std::io::{self, Write};
 use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
 /// Where the image is mounted before it becomes the root.
 const NEW_ROOT: &str = "/run/image";
-
-/// The folder in the image under which the machine's root stays until all mounts are made.
-const OLD_ROOT: &str = ".aftermath-machine";
 
 /// No server answers for names. Without this option, musl waits five seconds before it believes that.
 const RESOLVER: &str = "options timeout:0\n";
@@ -31,13 +28,13 @@ pub fn enter(node: &str, image: &Unpacked) -> io::Result<()> {
     fs::create_dir(root)?;
     mount_overlay(layout::inside(&layout::image(&image.digest)).as_ref(), &layer, root)?;
 
-    let mut sources = Vec::new();
-    for path in ["/dev", "/sys", layout::ROOT] {
-        sources.push((Saved::open(path)?, path));
-    }
+    write_settings(node, root)?;
+
+    let mut mounts: Vec<(PathBuf, &str)> = Vec::new();
     // A node's /tmp is emptied by a power loss. An image that has files there keeps its own.
-    if !fs::read_dir(root.join("tmp")).is_ok_and(|mut entries| entries.next().is_some()) {
-        sources.push((Saved::open("/tmp")?, "/tmp"));
+    if !fs::read_dir(tree::locate(root, "/tmp")?).is_ok_and(|mut entries| entries.next().is_some())
+    {
+        mounts.push(("/tmp".into(), "/tmp"));
     }
     for volume in &image.volumes {
         let source = match &volume.source {
@@ -45,37 +42,32 @@ pub fn enter(node: &str, image: &Unpacked) -> io::Result<()> {
             VolumeSource::Shared(name) => layout::inside(&layout::shared_volume(name)).into(),
             VolumeSource::Bind(source) => layout::inside(&layout::bound(source)).into(),
         };
-        sources.push((Saved::open(source)?, &volume.target));
+        mounts.push((source, &volume.target));
     }
-    let hosts = fs::read("/etc/hosts")?;
-
-    // Links in the image lead to the right places only once it is the root.
-    for folder in ["proc", OLD_ROOT] {
-        let _ = fs::remove_file(root.join(folder));
-        fs::create_dir_all(root.join(folder))?;
-    }
-    bind("/proc", root.join("proc"))?;
-    pivot_root(root, &root.join(OLD_ROOT))?;
-    std::env::set_current_dir("/")?;
-    write_settings(node, &hosts)?;
-    for (source, target) in &sources {
-        source.restore(target.as_ref())?;
+    mounts.extend(["/dev", "/proc", "/sys", layout::ROOT].map(|path| (path.into(), path)));
+    // The machine is still the root, so each link of the image is followed by hand.
+    for (source, target) in mounts {
+        Saved::open(source)?.restore(&tree::locate(root, target)?)?;
     }
     let authority = PathBuf::from(layout::inside(layout::TRUST));
     if authority.exists() {
         // A volume may hide a bundle, and a link may lead nowhere.
-        let bundles = Vec::from_iter(image.bundles.iter().filter(|it| it.is_file()).cloned());
-        trust::cover(&bundles, &authority)?;
+        let bundles = image.bundles.iter().flat_map(|bundle| tree::locate(root, bundle));
+        trust::cover(&Vec::from_iter(bundles.filter(|bundle| bundle.is_file())), &authority)?;
     }
-    umount2(OLD_ROOT, MntFlags::MNT_DETACH)?;
-    fs::remove_dir(OLD_ROOT)?;
+
+    // This puts the machine's root on top of the image's, from where it is removed.
+    std::env::set_current_dir(root)?;
+    pivot_root(".", ".")?;
+    umount2(".", MntFlags::MNT_DETACH)?;
     fs::create_dir_all(&image.workdir)?;
     std::env::set_current_dir(&image.workdir)
 }
 
 /// The folder in `$DIR` that stands at `target`. It starts with what the image has there.
 fn own_volume(node: &str, digest: &str, target: &str) -> io::Result<PathBuf> {
-    let own = PathBuf::from(layout::inside(node) + target);
+    // An earlier volume may have brought links along.
+    let own = tree::locate(layout::inside(node).as_ref(), target)?;
     let original = PathBuf::from(layout::inside(&layout::image(digest)) + target);
     if !own.exists() && original.is_dir() {
         own.parent().map_or(Ok(()), fs::create_dir_all)?;
@@ -86,16 +78,13 @@ fn own_volume(node: &str, digest: &str, target: &str) -> io::Result<PathBuf> {
 }
 
 /// Writes the files that Docker gives to each container.
-fn write_settings(node: &str, hosts: &[u8]) -> io::Result<()> {
-    fs::create_dir_all("/etc")?;
-    let files = [
-        ("/etc/hosts", hosts),
-        ("/etc/hostname", node.as_bytes()),
-        ("/etc/resolv.conf", RESOLVER.as_bytes()),
-    ];
-    for (path, contents) in files {
-        let _ = fs::remove_file(path);
-        fs::write(path, contents)?;
+fn write_settings(node: &str, root: &Path) -> io::Result<()> {
+    let folder = tree::locate(root, "/etc")?;
+    fs::create_dir_all(&folder)?;
+    let hosts = fs::read_to_string("/etc/hosts")?;
+    for (name, text) in [("hosts", &*hosts), ("hostname", node), ("resolv.conf", RESOLVER)] {
+        let _ = fs::remove_file(folder.join(name));
+        File::create_new(folder.join(name))?.write_all(text.as_bytes())?;
     }
     Ok(())
 }

@@ -1,6 +1,6 @@
 //! Brings the images of a run, and the volumes that their nodes share, into its sandbox.
 
-use super::mounts::{bind, mount_overlay};
+use super::mounts::{bind, make_read_only, mount_overlay};
 use super::{layout, prepared};
 use crate::images::store;
 use aftermath_core::cluster::ClusterSpec;
@@ -35,7 +35,8 @@ pub fn mount_linked() -> io::Result<()> {
         let link = link?;
         let target = Path::new(MOUNTED).join(link.file_name());
         fs::create_dir_all(&target)?;
-        bind(link.path(), target)?;
+        bind(link.path(), &target)?;
+        make_read_only(&target)?;
     }
     Ok(())
 }

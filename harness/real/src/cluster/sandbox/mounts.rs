@@ -192,7 +192,7 @@ fn mount_new(kind: &str, target: &str, flags: MsFlags, options: &str) -> io::Res
         .map_err(|error| failed("mount", Path::new(target), error))
 }
 
-fn make_read_only(point: &Path) -> io::Result<()> {
+pub fn make_read_only(point: &Path) -> io::Result<()> {
     // A user namespace may not clear the flags that a mount came with.
     let current = statvfs(point)?.flags();
     let locked = [
