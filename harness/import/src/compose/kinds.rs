@@ -43,8 +43,10 @@ pub fn of(name: &str, service: &Service, project: &Project) -> Kind {
     if MAIL_CATCHERS.contains(&last) {
         return Kind::MailCatcher;
     }
+    // Servers start before all programs, so one that needs ZooKeeper must be a program too.
+    let needs_program = service.depends_on.keys().any(|other| other.contains("zookeeper"));
     match SERVERS.iter().find(|(_, images)| images.contains(&last)) {
-        Some((recipe, _)) if runs_its_server(service) => Kind::Server(recipe),
+        Some((recipe, _)) if runs_its_server(service) && !needs_program => Kind::Server(recipe),
         _ => Kind::Program,
     }
 }

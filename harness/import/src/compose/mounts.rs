@@ -43,6 +43,9 @@ pub fn of(service: &Service, kind: Kind, project: &Project, out: &Path) -> Mount
             && (is_within(&source, &MACHINE_FOLDERS) || source.parent().is_none());
         // Docker would create a missing folder. A missing file is a mistake that the run reports.
         let is_file = source.is_file() || !source.exists() && source.extension().is_some();
+        if mount.kind == "bind" && !is_file && !is_of_machine && !is_data && !source.exists() {
+            mounts.ignored.push(format!("the missing source of {target}"));
+        }
         match mount.kind.as_str() {
             "bind" if is_of_machine && !is_data => {
                 mounts.ignored.push(format!("the mount {target}"))
@@ -89,7 +92,8 @@ impl Mounts {
 
 fn is_shared(mount: &Mount, project: &Project) -> bool {
     let uses_it = |service: &&Service| service.volumes.iter().any(|it| it.source == mount.source);
-    !mount.source.is_empty() && project.services.values().filter(uses_it).count() > 1
+    !mount.source.is_empty()
+        && project.services.values().filter(uses_it).map(Service::count).sum::<u32>() > 1
 }
 
 fn shared_name(source: &Path, project: &Project) -> String {

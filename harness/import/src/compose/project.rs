@@ -5,7 +5,7 @@ use crate::encoding::ConfigFile;
 use aftermath_core::image::script_of_words;
 use serde::Deserialize;
 use serde_json::Value;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
@@ -23,6 +23,9 @@ pub struct Project {
     /// The real path of the folder that has the file.
     #[serde(skip)]
     pub folder: PathBuf,
+    /// What Compose has said while it resolved the file, such as that a variable is not set.
+    #[serde(skip)]
+    pub warnings: BTreeSet<String>,
 }
 
 #[derive(Deserialize, Default)]
@@ -53,6 +56,14 @@ pub struct Service {
     /// All keys that mean nothing to a scenario.
     #[serde(flatten)]
     pub others: BTreeMap<String, Value>,
+}
+
+impl Service {
+    /// The number of its containers.
+    pub fn count(&self) -> u32 {
+        let replicas = self.deploy.get("replicas").and_then(Value::as_u64);
+        self.scale.or(replicas.and_then(|count| count.try_into().ok())).unwrap_or(1)
+    }
 }
 
 #[derive(Deserialize, Default)]
@@ -101,8 +112,8 @@ impl Project {
     pub fn read(file: &Path) -> Result<Project, String> {
         let real = file.canonicalize().map_err(|error| format!("cannot read it: {error}"))?;
         let is_json = file.extension().is_some_and(|ending| ending.eq_ignore_ascii_case("json"));
-        let json = if is_json {
-            ConfigFile::read(file).map_err(|error| error.message)?.text
+        let (json, warnings) = if is_json {
+            (ConfigFile::read(file).map_err(|error| error.message)?.text, BTreeSet::new())
         } else {
             resolve(file)?
         };
@@ -122,7 +133,7 @@ impl Project {
         }
         let project = Project::deserialize(&value)
             .map_err(|_| format!("it lacks the `name` or the `services` of a project; {help}"))?;
-        Ok(Project { folder: real.parent().unwrap_or(&real).to_path_buf(), ..project })
+        Ok(Project { folder: real.parent().unwrap_or(&real).to_path_buf(), warnings, ..project })
     }
 }
 
@@ -136,7 +147,8 @@ fn unescape(value: &mut Value) {
     }
 }
 
-fn resolve(file: &Path) -> Result<String, String> {
+/// The JSON of a file, and the variables that it uses although they are not set.
+fn resolve(file: &Path) -> Result<(String, BTreeSet<String>), String> {
     let run = |command: &[&str], arguments: &[&str]| {
         let mut program = Command::new(command[0]);
         program.args(&command[1..]).args(arguments).stdin(Stdio::null()).output().ok()
@@ -156,11 +168,14 @@ fn resolve(file: &Path) -> Result<String, String> {
             script_of_words(&arguments.map(String::from))
         ));
     };
+    let errors = String::from_utf8_lossy(&output.stderr);
     if !output.status.success() {
-        let errors = String::from_utf8_lossy(&output.stderr);
         // Its warnings come first.
         let why = errors.trim().lines().next_back().unwrap_or_default();
         return Err(format!("`docker compose config` rejects it: {why}"));
     }
-    Ok(String::from_utf8_lossy(&output.stdout).into_owned())
+    let unset = errors.lines().filter(|line| line.contains("variable is not set"));
+    let messages =
+        unset.map(|line| line.rsplit("msg=").next().unwrap_or(line).replace(['"', '\\'], ""));
+    Ok((String::from_utf8_lossy(&output.stdout).into_owned(), messages.collect()))
 }

@@ -47,18 +47,13 @@ impl Role {
 /// Why a scenario has no role for a service; `None` if it has one.
 pub fn why_left_out(service: &Service) -> Option<&'static str> {
     let uses_docker = service.volumes.iter().any(|mount| mount.source.ends_with("docker.sock"));
-    if count(service) == 0 {
+    if service.count() == 0 {
         Some("it has no replicas")
     } else if uses_docker && service.ports.is_empty() && service.build.is_none() {
         Some("it works on Docker itself")
     } else {
         None
     }
-}
-
-fn count(service: &Service) -> u32 {
-    let replicas = service.deploy.get("replicas").and_then(Value::as_u64);
-    service.scale.or(replicas.and_then(|count| count.try_into().ok())).unwrap_or(1)
 }
 
 /// The roles for a scenario in the folder `out`.
@@ -99,7 +94,7 @@ fn role(name: &str, service: &Service, project: &Project, out: &Path) -> Result<
         kind,
         image,
         is_built: service.build.is_some(),
-        count: count(service),
+        count: service.count(),
         entrypoint: service.entrypoint.as_deref().map(script_of_words),
         start: service.command.as_deref().filter(|it| !it.is_empty()).map(script_of_words),
         ready: probe(service).filter(|_| kind == Kind::Program),
@@ -223,7 +218,7 @@ fn check_names(roles: &[Role]) -> Result<(), String> {
 }
 
 /// Leaves in `after` only the roles that are no servers, for which every role waits anyway. A program
-/// also waits for each task that does not wait for it, so that the task's result can be cached.
+/// also waits for each task from its own image, such as its migrations, unless that waits for it.
 fn order(roles: &mut [Role]) {
     let own: BTreeSet<String> =
         roles.iter().filter(|role| !role.is_server()).map(|role| role.name.clone()).collect();
@@ -231,12 +226,13 @@ fn order(roles: &mut [Role]) {
         let is_server = role.is_server();
         role.after.retain(|name| own.contains(name) && !is_server);
     }
-    let tasks: Vec<String> =
-        roles.iter().filter(|role| role.kind == Kind::Task).map(|role| role.name.clone()).collect();
-    for task in tasks {
+    let tasks = roles.iter().filter(|role| role.kind == Kind::Task);
+    let tasks = Vec::from_iter(tasks.map(|role| (role.name.clone(), role.image.clone())));
+    for (task, task_image) in tasks {
         for number in 0..roles.len() {
-            let Role { name, kind, .. } = &roles[number];
+            let Role { name, kind, image, .. } = &roles[number];
             if *kind == Kind::Program
+                && *image == task_image
                 && !waits_for(roles, &task, name, 0)
                 && !waits_for(roles, name, &task, 0)
             {

@@ -3,6 +3,7 @@
 use super::kinds::Kind;
 use super::project::Project;
 use super::roles::{Role, why_left_out};
+use super::secrets::Found;
 use std::collections::BTreeSet;
 use toml::Value;
 
@@ -89,8 +90,7 @@ fn lines<'a>(keys: impl IntoIterator<Item = (&'a str, Option<Value>)>) -> String
     present.map(|entry| toml::Table::from_iter([entry]).to_string()).collect()
 }
 
-/// `replaced` has the names of the values that had secrets.
-pub fn account(project: &Project, roles: &[Role], replaced: &BTreeSet<String>) -> String {
+pub fn account(project: &Project, roles: &[Role], secrets: &Found) -> String {
     let width = project.services.keys().map(String::len).max().unwrap_or(0);
     let row = |service: &str, text: &str| wrapped(&format!("  {service:width$}  "), text);
     let mut text = "Services:\n".to_string();
@@ -108,16 +108,28 @@ pub fn account(project: &Project, roles: &[Role], replaced: &BTreeSet<String>) -
     if !ignored.is_empty() {
         text += &format!("\nIgnored:\n{ignored}");
     }
-    if !replaced.is_empty() {
-        let names = replaced.iter().map(String::as_str).collect::<Vec<_>>().join(", ");
-        text += "\nThe scenario has stand-ins for the secrets in:\n";
-        text += &wrapped("  ", &names);
+    let listed = |names: &BTreeSet<String>| {
+        wrapped("  ", &names.iter().map(String::as_str).collect::<Vec<_>>().join(", "))
+    };
+    if !project.warnings.is_empty() {
+        text += "\nCompose warns:\n";
+        text.extend(project.warnings.iter().map(|warning| wrapped("  ", warning)));
+    }
+    if !secrets.replaced.is_empty() {
+        text += &format!(
+            "\nThe scenario has stand-ins for the secrets in:\n{}",
+            listed(&secrets.replaced)
+        );
         text += "If an image or a mounted file has one of these passwords too, write it back.\n";
+    }
+    if !secrets.kept.is_empty() {
+        text += "\nThese passwords are copied, because they are defaults or also names:\n";
+        text += &listed(&secrets.kept);
     }
     let shared: BTreeSet<&str> =
         roles.iter().flat_map(|it| &it.mounts.shared).map(String::as_str).collect();
     if !shared.is_empty() {
-        text += "\nThese volumes are shared, so a power loss takes nothing from them:\n";
+        text += "\nThese volumes are shared, so a power loss proves nothing about their data:\n";
         text += &wrapped("  ", &shared.into_iter().collect::<Vec<_>>().join(", "));
     }
     text += "\naftermath neither pulls nor builds images. To get them:\n";

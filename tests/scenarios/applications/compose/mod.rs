@@ -57,7 +57,19 @@ fn each_service_becomes_a_role_with_its_names_its_order_and_its_volumes() {
 #[test]
 fn no_secret_is_copied_and_clients_still_know_the_passwords() {
     let (ran, text, spec) = imported("compose-secrets");
-    for secret in ["ss-w0rd", "adm1n", "t0ken", "c2VjcmV0", "51Habc", ":abc@", " abc\""] {
+    for secret in [
+        "ss-w0rd",
+        "adm1n",
+        "tul1ps",
+        "77anyname",
+        "hunter2",
+        "-a abc",
+        "t0ken",
+        "c2VjcmV0",
+        "51Habc",
+        ":abc@",
+        " abc\"",
+    ] {
         assert!(!text.contains(secret) && !ran.stdout.contains(secret), "{secret} in {text}");
     }
     let app = &role(&spec, "app-server").variables;
@@ -69,7 +81,9 @@ fn no_secret_is_copied_and_clients_still_know_the_passwords() {
     assert_ne!(db.password, cache.password);
     assert!(app["STRIPE_KEY"].starts_with("sk_test_"));
     assert!(app["FERNET_SECRET"].len() == 44 && app["FERNET_SECRET"].ends_with('='));
-    assert_eq!(app["PASSWORD_MIN"], "8");
+    assert_eq!((&*app["PASSWORD_MIN"], &*app["SESSION_COOKIE_DOMAIN"]), ("8", "localhost"));
+    let flower = &app["FLOWER_ARGUMENTS"];
+    assert!(flower.starts_with("--basic_auth=ann:") && flower.ends_with(" --auth=md5"), "{flower}");
 }
 
 #[test]
