@@ -250,7 +250,7 @@ impl Schema {
             &["engine", "input"],
             &["nodes", "client", "workload"],
             &["servers", "client", "workload"],
-            &["nodes", "inputs", "outputs"],
+            &["nodes", "inputs"],
         ];
         let subjects = subjects.map(|keys| json!({ "required": keys }));
         let mut required = json!({ "anyOf": subjects, "properties": {} });
@@ -287,8 +287,11 @@ impl Schema {
         let of_workload =
             required["properties"].as_object_mut().and_then(|keys| keys.shift_remove("workload"));
         required["then"] = json!({ "properties": { "workload": of_workload } });
-        required["properties"]["nodes"] =
-            json!({ "items": { "required": all["Nodes"]["required"].take() } });
+        let start = &mut all["Nodes"]["properties"]["start"];
+        start.as_object_mut().and_then(|start| start.shift_remove("x-instead"));
+        let ways =
+            json!([{ "required": all["Nodes"]["required"].take() }, { "required": ["image"] }]);
+        required["properties"]["nodes"] = json!({ "items": { "anyOf": ways } });
         for (key, name) in [("generated", "Generated"), ("nexmark", "Nexmark")] {
             let own = json!({ "required": all[name]["required"].take() });
             required["properties"]["input"]["properties"][key] = own;
