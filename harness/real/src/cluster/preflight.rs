@@ -137,9 +137,9 @@ fn check_bind_mounts(spec: &ClusterSpec) -> Result<()> {
             let path = spec.folder.join(source);
             if !path.is_file() && !path.is_dir() && spec.archiving.origin.is_none() {
                 return Err(Error::Setup(format!(
-                    "`{}` mounts {source}, which is no file or folder; correct that path, or write \
-                     only \"{}\" in `volumes` for an empty folder",
-                    role.name, volume.target
+                    "`{}` mounts {source}, which is no file or folder; create it, or correct that path \
+                     in `volumes`",
+                    role.name
                 )));
             }
         }

@@ -70,30 +70,31 @@ pub fn file_outside(run: &Run, node: &Node) -> Option<String> {
     Some(printable(&named.display().to_string()))
 }
 
-/// A file that a node from an image has written during the load, and that is in none of its volumes.
+/// A file that a node from an image may have written during the load, and that is not on its disk. A
+/// file that is mounted by itself shows only while it is open.
 fn file_outside_volumes(node: &Node, image: &Unpacked) -> Option<String> {
     let is_in_bind_mount = |file: &PathBuf| {
         let volume = image.volumes.iter().rfind(|volume| file.starts_with(&volume.target));
         volume.is_some_and(|volume| matches!(volume.source, VolumeSource::Bind(_)))
     };
-    let file =
-        Written::by(node.name()).since(&node.disk.lock().layer_before_load).or_else(|| {
+    let file = Written::by(node.name(), image).since(&node.disk.lock().layer_before_load).or_else(
+        || {
             let processes = node.running()?.processes().into_iter().skip(1);
             processes.flat_map(written_files).filter(is_in_bind_mount).min()
-        })?;
+        },
+    )?;
     Some(printable(&file.display().to_string()))
 }
 
 /// Notes the files outside their disks that nodes are writing. The load begins now.
 pub fn note_files_outside(run: &Run) {
-    let (from_images, others): (Vec<&Node>, Vec<&Node>) =
-        run.nodes.iter().partition(|node| node.role.image.is_some());
-    for node in from_images {
-        node.disk.lock().layer_before_load = Written::by(node.name());
+    for node in &run.nodes {
+        if let Some(image) = node.role.unpacked() {
+            node.disk.lock().layer_before_load = Written::by(node.name(), image);
+        }
     }
-    if let Some((node, file)) =
-        others.into_iter().find_map(|node| Some((node, file_outside(run, node)?)))
-    {
+    let mut others = run.nodes.iter().filter(|node| node.role.image.is_none());
+    if let Some((node, file)) = others.find_map(|node| Some((node, file_outside(run, node)?))) {
         let name = node.name();
         run.note(format!("{name} writes to {file}, which all nodes and runs share"));
     }
@@ -103,7 +104,7 @@ pub fn note_files_outside(run: &Run) {
 pub fn rely_on_disk(run: &Run, node: &Node) {
     if let Some(file) = file_outside(run, node) {
         let remedy = match node.role.image {
-            Some(_) => "list its folder in `volumes`",
+            Some(_) => "write its folder in `volumes` without a source, or leave this fault out",
             None => "point the server at $DIR, or list that folder in `private`",
         };
         let name = node.name();

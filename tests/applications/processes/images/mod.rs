@@ -100,6 +100,20 @@ fn a_node_gets_the_settings_of_its_image_and_the_cache_follows_each_change() {
 
 #[test]
 #[ignore = "gate"]
+fn a_task_whose_result_no_snapshot_would_keep_is_made_in_each_run() {
+    let project = project();
+    project.edit("app.toml", ">/shared/schema; echo migrating", ">/conf/result");
+    project.edit(
+        "app.toml",
+        "volumes = [\"shared:/shared\"]",
+        "volumes = ['shared:/shared', './conf:/conf']",
+    );
+    project.edit("app.toml", "vars = { ACK_FIRST = \"\" }", "vars.SCHEMA = '/conf/result'");
+    sees(&project, "hello entered 999 /srv v1 seeded clean");
+}
+
+#[test]
+#[ignore = "gate"]
 fn an_image_is_saved_from_docker_once_and_never_pulled() {
     let project = project();
     fs::rename(project.folder.at("images.tar"), project.folder.at("engine.tar")).unwrap();
@@ -154,12 +168,24 @@ fn a_power_loss_proves_nothing_about_data_outside_the_volumes() {
     let loss =
         "[[fault]]\npower-loss = { node = 'worker' }\nat = '1500ms'\nfor = '1s'\n\n[outputs.done]";
     project.edit("app.toml", "[outputs.done]", loss);
+    project.edit(
+        "app.toml",
+        "volumes = [\"shared:/shared\"]",
+        "volumes = ['shared:/shared', './conf:/conf']",
+    );
     // The shell syncs nothing, so the output must lie where no power loss reaches.
     project.edit("app.toml", "data/out.txt", "$RUN/shared/out.txt");
-    project.edit("app.toml", "vars = { ", "vars = { OUT = '/shared/out.txt', ");
-    project.edit("app.toml", "ACK_FIRST = \"\"", "COPY = '/srv/out.txt'");
-    let ran = with_own_docker(&project, &RUN).exits(3);
-    assert!(ran.unwrapped().contains("writes to /srv/out.txt"), "{}", ran.stdout);
+    let text = text_of(&project.folder.at("app.toml"));
+    // The doubt names the first of the changed files.
+    for (copy, named) in
+        [("/orders.log", "/orders.log"), ("/conf/copy", "/conf/copy"), ("", "/shared/")]
+    {
+        let vars = format!("OUT = '/shared/out.txt', COPY = '{copy}'");
+        project.folder.write("app.toml", text.replace("ACK_FIRST = \"\"", &vars));
+        let ran = with_own_docker(&project, &RUN).exits(3);
+        assert!(ran.unwrapped().contains(&format!("writes to {named}")), "{}", ran.stdout);
+    }
+    assert!(!fs::exists(project.folder.at("conf/copy")).unwrap());
 }
 
 #[test]

@@ -15,7 +15,7 @@ const ENTRYPOINT: &str = "#!/bin/sh\nexport ENTERED=entered\nexec \"$@\"\n";
 /// Moves each line from the shared volume to its own, with what it sees of its surroundings.
 const WORKER: &str = r#"#!/bin/sh
 trap 'echo stopped >>/data/signals.txt; exit' USR1
-read -r schema </shared/schema
+read -r schema <"${SCHEMA:-/shared/schema}"
 read -r seed </data/seed
 while :; do
     for job in /shared/job-*; do

@@ -1,7 +1,8 @@
-//! What a node from an image writes outside its volumes. That survives a restart, as in Docker, and
-//! no fault of the disk reaches it.
+//! What a node from an image writes outside its own volumes. That survives a restart, as in Docker,
+//! and no fault of the disk reaches it.
 
 use crate::cluster::sandbox::layout;
+use aftermath_core::image::{Unpacked, VolumeSource};
 use std::collections::BTreeMap;
 use std::fs;
 use std::os::unix::fs::MetadataExt;
@@ -9,18 +10,44 @@ use std::path::{Path, PathBuf};
 
 /// Programs keep no data in these folders, nor in files with these endings.
 const SCRATCH_FOLDERS: [&str; 5] = ["/etc", "/run", "/var/cache", "/var/log", "/var/run"];
-const SCRATCH_ENDINGS: [&str; 4] = ["lock", "log", "pid", "pyc"];
+const SCRATCH_ENDINGS: [&str; 3] = ["lock", "pid", "pyc"];
 
 /// The size and the real date of each file that may be data, by its path in the image.
 #[derive(Default)]
 pub struct Written(BTreeMap<PathBuf, (u64, i64, i64)>);
 
 impl Written {
-    pub fn by(node: &str) -> Written {
-        let mut written = Written::default();
-        let upper = Path::new(&layout::outside(&layout::layer(node))).join(layout::UPPER);
-        written.add(&upper, Path::new("/"));
+    /// The files in all such places. Other nodes may have written those of a shared mount.
+    pub fn by(node: &str, image: &Unpacked) -> Written {
+        let mut written = Written::over_image(node);
+        written.0.extend(Written::in_bind_mounts(image).0);
+        for volume in &image.volumes {
+            if let VolumeSource::Shared(name) = &volume.source {
+                let folder = layout::outside(&layout::shared_volume(name));
+                written.add(folder.as_ref(), volume.target.as_ref());
+            }
+        }
         written
+    }
+
+    pub fn over_image(node: &str) -> Written {
+        let mut written = Written::default();
+        written.add(&upper(node), Path::new("/"));
+        written
+    }
+
+    pub fn in_bind_mounts(image: &Unpacked) -> Written {
+        let mut written = Written::default();
+        for volume in &image.volumes {
+            if let VolumeSource::Bind(source) = &volume.source {
+                written.add(&upper(&layout::bound(source)), volume.target.as_ref());
+            }
+        }
+        written
+    }
+
+    pub fn is_empty(&self) -> bool {
+        self.0.is_empty()
     }
 
     /// The first file that is new or has changed.
@@ -44,6 +71,10 @@ impl Written {
             }
         }
     }
+}
+
+fn upper(layer: &str) -> PathBuf {
+    Path::new(&layout::outside(&layout::layer(layer))).join(layout::UPPER)
 }
 
 fn is_scratch(path: &Path) -> bool {

@@ -1,48 +1,61 @@
 //! The run that makes a snapshot. It starts the servers and the nodes whose disks the snapshot keeps,
 //! and stops them again. `sandbox/snapshot.rs` says which those are.
+//!
+//! Later runs skip the tasks, so this run fails if one has left a result that the snapshot would lose.
+//! It is then made again with the servers alone.
 
 use super::startup::start_next;
 use crate::cluster::node::Node;
+use crate::cluster::node::layer::Written;
 use crate::cluster::run::Run;
 use crate::cluster::sandbox::{layout, snapshot};
 use crate::cluster::threads::{in_parallel, poll_until};
-use crate::error::Result;
+use crate::error::{Error, Result};
 use std::fs;
 use std::time::{Duration, Instant};
 
 /// A node is killed if it still runs this long after its stop signal, as by `docker stop`.
 const GRACE: Duration = Duration::from_secs(10);
 
-pub fn start_and_stop(run: &Run) -> Result<()> {
+pub fn start_and_stop(run: &Run, has_programs: bool) -> Result<()> {
     let is_kept = |node: &&Node| snapshot::keeps(&run.spec, &node.role);
-    let (servers, programs): (Vec<&Node>, Vec<&Node>) =
+    let (servers, mut programs): (Vec<&Node>, Vec<&Node>) =
         run.nodes.iter().partition(|node| node.role.server.is_some());
-    let programs: Vec<&Node> = programs.into_iter().filter(is_kept).collect();
-    let forgotten: Vec<&Node> = servers.iter().copied().filter(|node| !is_kept(node)).collect();
-    let traffic = || -> Option<u64> {
-        forgotten.iter().map(|node| run.network.host_bytes(node.host.number)).sum()
-    };
+    programs.retain(|node| has_programs && is_kept(node));
+    let (databases, mut forgetful): (Vec<&Node>, Vec<&Node>) =
+        servers.iter().copied().partition(is_kept);
+    let incomplete =
+        || Err(Error::Setup("a snapshot would lose a result of the first start".into()));
 
     let mut waiting = [&servers[..], &programs].concat();
-    let mut repeated = Vec::new();
     while !waiting.is_empty() {
-        let before = traffic();
+        let before = traffic(run, &forgetful);
         let started = start_next(run, &mut waiting)?;
-        // What a program has told a server that the snapshot does not keep, it must say in each run.
-        if before.is_none() || traffic() != before {
-            repeated.extend(started);
+        let has_task = started.iter().any(|node| node.role.is_once);
+        if has_task && (before.is_none() || traffic(run, &forgetful) != before) {
+            return incomplete();
         }
+        // A program too may keep in memory what a later task tells it.
+        forgetful.extend(started.iter().filter(|it| it.role.server.is_none() && !it.role.is_once));
     }
     for nodes in [&programs, &servers] {
         in_parallel(nodes, |node| stop(node));
     }
-    for node in repeated.into_iter().filter(|node| node.role.is_once) {
-        fs::remove_file(layout::outside(&layout::done(node.name())))?;
+    let mut images = programs.iter().chain(&databases).filter_map(|node| node.role.unpacked());
+    if images.any(|image| !Written::in_bind_mounts(image).is_empty())
+        || databases.iter().any(|node| !Written::over_image(node.name()).is_empty())
+    {
+        return incomplete();
     }
-    for node in servers.into_iter().filter(is_kept) {
+    for node in databases {
         fs::write(layout::outside(&layout::done(node.name())), "")?;
     }
     Ok(())
+}
+
+/// The bytes that these nodes have sent and received; `None` if that is not known.
+fn traffic(run: &Run, nodes: &[&Node]) -> Option<u64> {
+    nodes.iter().map(|node| run.network.host_bytes(node.host.number)).sum()
 }
 
 fn stop(node: &Node) {

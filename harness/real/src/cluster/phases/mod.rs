@@ -64,8 +64,8 @@ pub fn execute(run: &'static Run, purpose: Purpose, begun: Instant) -> Result<()
     if purpose == Purpose::PrepareData {
         return startup::start_nodes(run);
     }
-    if purpose == Purpose::Snapshot {
-        return first_start::start_and_stop(run);
+    if let Purpose::Snapshot { has_programs } = purpose {
+        return first_start::start_and_stop(run, has_programs);
     }
     startup::start_cluster(run)?;
     if run.spec.application.is_some() {

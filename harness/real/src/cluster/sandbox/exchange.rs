@@ -31,7 +31,9 @@ pub enum Purpose {
     /// Only the start and the `setup` of the nodes, whose folders are then cached.
     PrepareData,
     /// Only the first start of nodes from images, whose disks are then cached.
-    Snapshot,
+    Snapshot {
+        has_programs: bool,
+    },
 }
 
 #[derive(Default, Serialize, Deserialize)]

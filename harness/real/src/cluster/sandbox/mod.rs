@@ -114,12 +114,14 @@ fn prepare_folder(request: &Request) -> Result<Guard> {
     if let Request::Run(spec, plan, purpose) = request {
         images::link(spec, guard.folder()).map_err(cannot_start)?;
         provide_data(spec, plan, guard.folder())?;
-        if *purpose != Purpose::Snapshot {
+        if !matches!(purpose, Purpose::Snapshot { .. }) {
             snapshot::provide(spec, guard.folder(), |keep| {
                 let mut maker = spec.clone();
                 // The archive has only the disks of the run itself.
                 maker.archiving.disks = None;
-                keep(prepare(&maker, plan, Purpose::Snapshot)?.0.folder())
+                let make = |has_programs| prepare(&maker, plan, Purpose::Snapshot { has_programs });
+                let (made, _) = make(true).or_else(|_| make(false))?;
+                keep(made.folder())
             });
         }
     }
