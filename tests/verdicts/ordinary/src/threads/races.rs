@@ -184,6 +184,6 @@ fn a_host_without_threads_is_reported_as_not_tested() {
     explored.assert_held();
     let text = explored.to_string();
     let not_tested = text.lines().find(|line| line.contains("not tested:")).unwrap();
-    assert!(not_tested.ends_with("preemption"), "{text}");
+    assert!(not_tested.ends_with("preemption, client-vanish"), "{text}");
     assert_eq!(store.explore(only_preemption()).cases()[0].status(), Status::Inconclusive);
 }
