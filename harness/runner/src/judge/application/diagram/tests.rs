@@ -19,6 +19,7 @@ fn application() -> Application {
         key: None,
         headers: [].into(),
         body: format!(r#"{{"n": {n}, "amount": 5}}"#),
+        flow: None,
     };
     let destination = Destination::Http { method: "POST".into(), port: 80 };
     let nodes = vec!["shop1".into()];

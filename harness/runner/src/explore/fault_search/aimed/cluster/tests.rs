@@ -43,7 +43,8 @@ fn cluster(swarm_keys: &str) -> (Swarm, ClusterSpec) {
     let registry = Registry::built_in().with_clusters(|_| Arc::new(Unused));
     let scenario = aftermath_scenario::parse(&text, "s.toml", Path::new("."), &registry);
     let config = scenario.unwrap_or_else(|errors| panic!("{errors}")).services.remove(0).config;
-    (config.swarm.expect("it has a swarm"), config.cluster().expect("it is a cluster"))
+    let spec = config.cluster().expect("it is a cluster").clone();
+    (config.swarm.expect("it has a swarm"), spec)
 }
 
 /// A run in which each timed fault starts, and no step that a fault waits for comes.
