@@ -46,7 +46,7 @@ def sweep(folder, idempotent, *options):
 def check(folder, options):
     code, broken = sweep(folder, "no", "--faults", "process-crash", "--step", "/v1/charges")
     assert code == 1 and broken, code
-    assert all((run["counts"]["duplicated"], run["counts"]["lost"]) == (1, 0) for run in broken)
+    assert all((run["counts"]["duplicates"], run["counts"]["lost"]) == (1, 0) for run in broken)
     assert aftermath(folder, *broken[0]["replay"].split()[1:], "--archive", "twice.tar.gz") == 1
     assert aftermath(folder, "replay", "twice.tar.gz", "--trust") == 1
     assert sweep(folder, "yes", *options) == (0, [])
