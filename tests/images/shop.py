@@ -47,7 +47,9 @@ def check(folder, options):
     code, broken = sweep(folder, "no", "--faults", "process-crash", "--step", "/v1/charges")
     assert code == 1 and broken, code
     assert all((run["counts"]["duplicates"], run["counts"]["lost"]) == (1, 0) for run in broken)
-    assert aftermath(folder, *broken[0]["replay"].split()[1:], "--archive", "twice.tar.gz") == 1
+    # The customer's password is in the image, so the login needs the real one.
+    packing = ["--archive", "twice.tar.gz", "--keep-secrets"]
+    assert aftermath(folder, *broken[0]["replay"].split()[1:], *packing) == 0
     assert aftermath(folder, "replay", "twice.tar.gz", "--trust") == 1
     assert sweep(folder, "yes", *options) == (0, [])
 
