@@ -11,10 +11,7 @@ pub fn write(spec: &ClusterSpec) -> io::Result<()> {
     if !spec.has_built_in_programs() {
         return Ok(());
     }
-    // These differ between a run and the replay of its archive, and reading the file is part of the run.
-    let spec =
-        ClusterSpec { archiving: Default::default(), needs: Default::default(), ..spec.clone() };
-    fs::write(layout::outside(layout::DESCRIPTION), serde_json::to_vec(&spec)?)
+    fs::write(layout::outside(layout::DESCRIPTION), serde_json::to_vec(spec)?)
 }
 
 /// Reads the file from inside a host.
