@@ -138,8 +138,15 @@ pub fn pack(packing: &Packing) -> Result<Packed, PackError> {
 
     let disks = top.join(DISKS_FOLDER);
     fs::create_dir(&disks)?;
-    let repeated = run_trial(packing, &manifest, (&trial, disks), &recorded.usage, &violation);
-    let mut repeated = repeated.map_err(PackError::NotRepeated)?;
+    let run_trial = |disks| {
+        let made = run_trial(packing, &manifest, (&trial, disks), &recorded.usage, &violation);
+        made.map_err(PackError::NotRepeated)
+    };
+    let mut repeated = run_trial(Some(disks))?;
+    // Copying disks makes an application's outputs be polled once more. The receiver copies none.
+    if packing.case.config.cluster().is_some_and(|spec| spec.application.is_some()) {
+        repeated = run_trial(None)?;
+    }
     let shown = Signature::of(&repeated.record).expect("the trial is broken");
     let name = quote(&packing.archive.file_name().unwrap_or_default().to_string_lossy());
     repeated.record.replay = format!("aftermath replay {name}");
@@ -194,11 +201,12 @@ fn run(
     Ok(MadeRun { record: run.record, recorded, timeline })
 }
 
-/// Runs the scenario in `folder` as the receiver will, and copies the disks of its nodes.
+/// Runs the scenario in `folder` as the receiver will, and copies the disks of its nodes if they
+/// have a folder.
 fn run_trial(
     packing: &Packing,
     manifest: &Manifest,
-    (folder, disks): (&Path, PathBuf),
+    (folder, disks): (&Path, Option<PathBuf>),
     original: &Usage,
     violation: &Signature,
 ) -> Result<MadeRun, String> {
@@ -206,7 +214,7 @@ fn run_trial(
     let mut scenario = scenario.map_err(|errors| errors.to_string())?;
     scenario.services[0].config.charges = EarlierCharges::of_run(original).into();
     let origin = Setup::new(manifest, folder, &[])?.origin();
-    let archiving = Archiving { disks: Some(disks), origin: Some(origin), ..Archiving::default() };
+    let archiving = Archiving { disks, origin: Some(origin), ..Archiving::default() };
     let id = RunId { seed: packing.id.seed, stratum: None };
     let trial = run(&scenario, &scenario.services[0], id, archiving)?;
     if Signature::of(&trial.record).is_some_and(|shown| violation.is_shown_by(&shown)) {
