@@ -86,6 +86,7 @@ fn write_user_files(scratch: &Scratch) {
         ("register.edn", history(&[["write", "1", "1"], ["read", "nil", "1"]])),
         ("jobs.edn", history(&[["enqueue", "1", "1"], ["drain", "nil", "[1 1]"]])),
         ("lists.edn", history(&[append, ["txn", "[[:r 1 nil]]", "[[:r 1 [7]]]"]])),
+        ("compose.json", text_of("tests/scenarios/applications/compose/compose.json")),
         ("conf/config.yaml", text_of(&format!("{settings}/fast.yaml"))),
         ("streams.properties", text_of(&format!("{settings}/exactly-once.properties"))),
     ];

@@ -37,7 +37,7 @@ Examples:
   aftermath init
   aftermath init data --out orders
   aftermath init dataflow
-  aftermath init app --from compose.yaml
+  aftermath init app --from compose.json
   aftermath init flink --from conf/config.yaml
   aftermath init kafka-streams --from streams.properties
   aftermath init service --out relay --source ../aftermath
