@@ -2,6 +2,7 @@
 
 use crate::connector::{Connector, Context};
 use crate::files::{Files, SHARED_PREFIX};
+use crate::sql::postgres::split_database;
 use crate::sql::sqlite::Sqlite;
 use crate::{ids, pattern};
 use aftermath_core::application::{Application, Destination, Inventory, Output, Source, Store};
@@ -128,7 +129,9 @@ fn reads(output: &Output, store: &Store) -> bool {
     match (&output.source, &store.source) {
         (Source::Command(script), _) => names(script, store),
         _ if !is_there => false,
-        (Source::Sql(query), Source::Sql(_)) => names(query, store),
+        (Source::Sql(query), Source::Sql(own)) => {
+            split_database(query).0 == split_database(own).0 && names(query, store)
+        }
         (Source::Sqlite { file, query }, Source::Sqlite { file: own, .. }) => {
             overlap(file, own) && names(query, store)
         }
@@ -155,7 +158,10 @@ fn is_input(application: &Application, store: &Store) -> bool {
         }
         Destination::Sql => {
             let first = application.messages.iter().find(|message| message.input == number);
-            first.is_some_and(|message| input.nodes == store.nodes && names(&message.body, store))
+            let (Some(message), Source::Sql(own)) = (first, &store.source) else { return false };
+            input.nodes == store.nodes
+                && split_database(&message.body).0 == split_database(own).0
+                && names(&message.body, store)
         }
         Destination::File(file) => store.source == Source::Files(ids::without_ids(file)),
         Destination::Http { .. } => false,

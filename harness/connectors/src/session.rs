@@ -29,6 +29,12 @@ impl Session {
         Session { host, server: server.clone(), timeout, log_in, connection: None }
     }
 
+    /// A further session with the same login.
+    pub fn in_database(&self, name: &str) -> Session {
+        let server = Server { database: name.to_string(), ..self.server.clone() };
+        Session::new(&self.host, &server, self.timeout, self.log_in)
+    }
+
     /// Makes a request. Any error closes the connection, since it may leave a transaction open or a
     /// reply unread.
     pub fn request<T>(

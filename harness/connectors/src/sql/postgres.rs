@@ -1,4 +1,7 @@
 //! The connector of PostgreSQL.
+//!
+//! A connection sees one database. So each further database of the server has a session of its own,
+//! and statements for it begin with psql's line `\connect NAME`.
 
 use super::holdings::{Dialect, holdings};
 use super::stores::stores;
@@ -7,6 +10,7 @@ use crate::connector::{Connector, Context, SendError, Skips, cannot_show, cannot
 use crate::session::Session;
 use aftermath_core::application::{Destination, Message, Row, Source, Store};
 use aftermath_core::servers::{Holdings, Server};
+use std::collections::BTreeMap;
 use std::io;
 
 /// Each row is counted once: a partition through its parent, and a table that inherits by itself.
@@ -31,13 +35,61 @@ const SEQUENCES: &str = "
     where coalesce(last_value, start_value) + 2.0 * increment_by between min_value and max_value
     order by schemaname, sequencename";
 
+const OTHER_DATABASES: &str = "
+    select datname from pg_database
+    where datallowconn and not datistemplate and datname <> current_database()
+        and has_database_privilege(oid, 'connect')
+    order by datname";
+
+const CONNECT: &str = "\\connect ";
+
+/// The database that the first line of some statements names, and the statements after that line.
+pub fn split_database(statements: &str) -> (Option<&str>, &str) {
+    let lines = statements.trim_start().strip_prefix(CONNECT).and_then(|it| it.split_once('\n'));
+    match lines {
+        Some((name, rest)) => (Some(name.trim()), rest),
+        None => (None, statements),
+    }
+}
+
 pub struct Postgres {
     session: Session,
+    others: BTreeMap<String, Postgres>,
 }
 
 impl Postgres {
     pub fn new(host: &str, server: &Server, context: &Context) -> Postgres {
-        Postgres { session: Session::new(host, server, context.timeout, postgres_login::log_in) }
+        Postgres::of(Session::new(host, server, context.timeout, postgres_login::log_in))
+    }
+
+    fn of(session: Session) -> Postgres {
+        Postgres { session, others: BTreeMap::new() }
+    }
+
+    /// The client of a database of this server. `None` is the server's own.
+    fn in_database(&mut self, name: Option<&str>) -> &mut Postgres {
+        let Some(name) = name else { return self };
+        let other = self.others.entry(name.to_string());
+        other.or_insert_with(|| Postgres::of(self.session.in_database(name)))
+    }
+
+    fn other_databases(&mut self) -> io::Result<Vec<String>> {
+        Ok(self.records(OTHER_DATABASES)?.into_iter().map(|[name]| name).collect())
+    }
+
+    /// A sequence skips at most half of the room that it has left.
+    fn skip_own_sequences(&mut self, skips: &mut Skips) -> io::Result<()> {
+        let mut statements = String::new();
+        for [name, step, bound] in self.records(SEQUENCES)? {
+            let steps = skips.next_steps();
+            statements += &format!(
+                "select setval({name},
+                    (value + {step} * least({steps}, floor(({bound} - value) / {step} / 2)))::bigint)
+                from (select nextval({name})::numeric as value) as present;"
+            );
+        }
+        self.execute(&statements)?;
+        Ok(())
     }
 }
 
@@ -64,39 +116,55 @@ impl Connector for Postgres {
 
     fn send(&mut self, destination: &Destination, message: &Message) -> Result<(), SendError> {
         match destination {
-            Destination::Sql => self.execute(&message.body).map(drop),
+            Destination::Sql => {
+                let (database, statements) = split_database(&message.body);
+                self.in_database(database).execute(statements).map(drop)
+            }
             _ => Err(cannot_take(destination)),
         }
     }
 
     fn read(&mut self, source: &Source) -> io::Result<Vec<Row>> {
         match source {
-            Source::Sql(query) => self.rows(query),
+            Source::Sql(query) => {
+                let (database, query) = split_database(query);
+                self.in_database(database).rows(query)
+            }
             _ => Err(cannot_show(source)),
         }
     }
 
     fn holdings(&mut self, _outputs: &[&Source]) -> io::Result<Holdings> {
-        let server = self.session.server.clone();
-        holdings(self, &DIALECT, server.pending.as_deref(), &server.not_pending)
+        let Server { pending, not_pending, .. } = self.session.server.clone();
+        if let Some((database, query)) = pending.as_deref().map(split_database) {
+            return holdings(self.in_database(database), &DIALECT, Some(query), &not_pending);
+        }
+        let mut all = holdings(self, &DIALECT, None, &not_pending)?;
+        for name in self.other_databases()? {
+            let other = holdings(self.in_database(Some(&name)), &DIALECT, None, &not_pending)?;
+            let with_place = |(what, count)| (format!("{what} in the database `{name}`"), count);
+            all.contents.extend(other.contents.into_iter().map(with_place));
+            all.data.extend(other.data.into_iter().map(with_place));
+        }
+        Ok(all)
     }
 
     fn stores(&mut self) -> io::Result<Vec<Store>> {
-        stores(self, &DIALECT, Source::Sql)
+        let mut all = stores(self, &DIALECT, Source::Sql)?;
+        for name in self.other_databases()? {
+            let source_of = |query| Source::Sql(format!("{CONNECT}{name}\n{query}"));
+            for store in stores(self.in_database(Some(&name)), &DIALECT, source_of)? {
+                all.push(Store { name: format!("{name}.{}", store.name), ..store });
+            }
+        }
+        Ok(all)
     }
 
-    /// A sequence skips at most half of the room that it has left.
     fn skip_sequences(&mut self, skips: &mut Skips) -> io::Result<()> {
-        let mut statements = String::new();
-        for [name, step, bound] in self.records(SEQUENCES)? {
-            let steps = skips.next_steps();
-            statements += &format!(
-                "select setval({name},
-                    (value + {step} * least({steps}, floor(({bound} - value) / {step} / 2)))::bigint)
-                from (select nextval({name})::numeric as value) as present;"
-            );
+        self.skip_own_sequences(skips)?;
+        for name in self.other_databases()? {
+            self.in_database(Some(&name)).skip_own_sequences(skips)?;
         }
-        self.execute(&statements)?;
         Ok(())
     }
 }

@@ -16,7 +16,28 @@ fn postgres() {
     check_sequences(&running);
     assert_has(running.set_up("select 1;\n\nselec 2").unwrap_err(), "on line 3");
     check_saved_schemas(&running);
+    check_other_databases(&running);
     check_passwords(&mut running);
+}
+
+fn check_other_databases(running: &Running) {
+    running.set_up("create database billing").unwrap();
+    let schema = "create table jobs (id serial); insert into jobs default values";
+    let mut billing = running.connect(|server| {
+        server.database = "billing".to_string();
+        server.schema = Some(schema.to_string());
+    });
+    billing.set_up().unwrap();
+
+    let connector = &mut *running.connect(|_| {});
+    let stores = connector.stores().unwrap();
+    let jobs = stores.iter().find(|store| store.name == "billing.jobs").unwrap();
+    assert_eq!(connector.read(&jobs.source).unwrap().len(), 1);
+    let contents = connector.holdings(&[]).unwrap().contents;
+    assert_eq!(contents["rows of `jobs` in the database `billing`"], 1);
+    connector.skip_sequences(&mut Skips::default()).unwrap();
+    let query = "\\connect billing\nselect nextval('jobs_id_seq') > 1000 as skipped";
+    assert_eq!(select(connector, query), "skipped=t");
 }
 
 fn check_saved_schemas(running: &Running) {
