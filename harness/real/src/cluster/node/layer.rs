@@ -8,8 +8,10 @@ use std::fs;
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 
-/// Programs keep no data in these folders, nor in files with these endings.
+/// Programs keep no data in these folders, under these names, or in files with these endings. Stripe's
+/// SDK writes `telemetry_id` at its first call.
 const SCRATCH_FOLDERS: [&str; 5] = ["/etc", "/run", "/var/cache", "/var/log", "/var/run"];
+const SCRATCH_NAMES: [&str; 3] = [".cache", "__pycache__", "telemetry_id"];
 const SCRATCH_ENDINGS: [&str; 3] = ["lock", "pid", "pyc"];
 
 /// The size and the real date of each file that may be data, by its path in the image.
@@ -79,6 +81,6 @@ fn upper(layer: &str) -> PathBuf {
 
 fn is_scratch(path: &Path) -> bool {
     SCRATCH_FOLDERS.iter().any(|folder| path.starts_with(folder))
-        || path.iter().any(|part| part == ".cache" || part == "__pycache__")
+        || path.iter().any(|part| SCRATCH_NAMES.iter().any(|name| part == *name))
         || path.extension().is_some_and(|ending| SCRATCH_ENDINGS.iter().any(|it| ending == *it))
 }
