@@ -14,6 +14,7 @@ mod images;
 mod nodes;
 mod options;
 mod plain_values;
+mod rabbitmq_image;
 mod servers;
 mod stand_ins;
 mod start_order;

@@ -2,7 +2,7 @@
 
 use super::entries::Entry;
 use super::nodes::{check_script, invalid_role};
-use super::{image_logins, images, stand_ins};
+use super::{image_logins, images, rabbitmq_image, stand_ins};
 use crate::application_sections::ServerTable;
 use crate::config::ClusterSource;
 use crate::document::plain;
@@ -188,7 +188,7 @@ fn with_image(
     if server.protocol.is_some_and(Protocol::is_stand_in) {
         entry.reject("image", "a stand-in", "to run a mock of your own, write [[nodes]]");
     }
-    let role = Role {
+    let mut role = Role {
         start: table.start.clone().unwrap_or_default(),
         ready: server.protocol.map(|_| READY.to_string()),
         setup: server.protocol.map(|_| SETUP.to_string()),
@@ -204,6 +204,9 @@ fn with_image(
         let read =
             |file: &Path| reader.recordings.text(&folder.join(file)).ok().map(|it| it.to_string());
         image_logins::Settings { role: &role, vars: &vars, read: &read }.apply(&mut server);
+        if server.protocol == Some(Protocol::Amqp) {
+            rabbitmq_image::count_queues(&mut role.variables);
+        }
     }
     Role { server: Some(server), ..role }
 }

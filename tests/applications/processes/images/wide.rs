@@ -1,7 +1,8 @@
 //! Sweeps of the images that `tests/images/build` has written to the folder `$AFTERMATH_IMAGES`.
 
 use super::super::project::{Project, findings};
-use crate::support::Scratch;
+use crate::support::{Scratch, text_of};
+use aftermath_record::record::Status;
 use std::collections::BTreeSet;
 
 const JOURNAL: &str = r#"
@@ -22,9 +23,34 @@ key = ["n"]
 guarantee = "at-least-once"
 "#;
 
+const HOLDER: &str = r#"
+drain_within = "3s"
+vars = { HOLD = "no" }
+servers.broker = { use = "rabbitmq", image = "rabbitmq:3", queues = ["orders"] }
+
+[[nodes]]
+role = "worker"
+start = 'exec "$HERE/tools/python/bin/python" "$HERE/holder.py"'
+
+[inputs.orders]
+queue = "orders"
+count = 6
+
+[outputs.done]
+files = "done.jsonl"
+key = ["n"]
+guarantee = "at-least-once"
+
+[[fault]]
+process-crash = { node = "worker" }
+at = "150ms"
+for = "100ms"
+"#;
+
 fn project() -> Project {
     let folder = Scratch::new("built-images");
     let images = std::env::var("AFTERMATH_IMAGES").expect("the step `images` of .ci/wide sets it");
+    std::os::unix::fs::symlink(format!("{images}-tools"), folder.at("tools")).unwrap();
     std::os::unix::fs::symlink(images, folder.at("images")).unwrap();
     Project { folder }
 }
@@ -42,4 +68,17 @@ fn a_missing_sync_is_found_with_musl_and_in_a_static_program_without_a_shell() {
         let lost = ["POST / from c1: lost lines", "answer POST / from c1: lost lines"];
         assert_eq!(findings(&project.records()), BTreeSet::from(lost.map(String::from)));
     }
+}
+
+#[test]
+#[ignore = "wide"]
+fn a_message_that_a_consumer_holds_at_a_rabbitmq_image_is_stuck_and_not_lost() {
+    let project = project();
+    project.folder.write("holder.py", text_of("tests/applications/processes/programs/holder.py"));
+    project.folder.write("app.toml", HOLDER);
+    assert_eq!(project.run_once().status, Status::Held);
+    project.edit("app.toml", "\"no\"", "'yes'");
+    let ran = project.aftermath(&["run", "app.toml", "--seeds", "0..1"]);
+    assert_eq!(project.records()[0].status, Status::Inconclusive);
+    assert!(ran.stdout.contains("acknowledged"), "{}", ran.stdout);
 }
