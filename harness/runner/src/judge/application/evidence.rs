@@ -1,6 +1,7 @@
 //! Collects the evidence that a run of an application needs in order to be held.
 
 use super::expectation::Expectation;
+use super::flows::never_accepted;
 use super::wording;
 use crate::judge::history::ended;
 use crate::judge::status::{AfterHealing, Evidence};
@@ -35,12 +36,13 @@ pub fn collect(spec: &ClusterSpec, run: &Recorded, expectation: &Expectation) ->
     };
     let views = &expectation.shape.views;
     let without_view = views.iter().find_map(|view| view.clone().err());
+    let untested = spec.application.as_ref().and_then(|it| never_accepted(it, &expectation.plain));
     let acknowledged = observation.sent.iter().filter(|sent| sent.acknowledged_ns.is_some());
     Evidence {
         harness_failure: None,
         cut_at_limit: None,
         system_failures: run.ended.iter().map(|end| ended(run, end)).collect(),
-        reference_problem: reused_key(&expectation.plain).or(without_view),
+        reference_problem: reused_key(&expectation.plain).or(without_view).or(untested),
         reference_is_partial: false,
         is_history: false,
         accepted: acknowledged.count() as u64,
