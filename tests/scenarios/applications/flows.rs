@@ -99,3 +99,14 @@ fn the_password_of_a_login_is_masked_and_found_again() {
         assert_eq!(again.cluster(), case.cluster());
     }
 }
+
+#[test]
+fn the_last_flow_comes_after_the_requests_of_other_inputs() {
+    let flow = "count = 1\nflow = ['POST http://api:8000/carts', 'POST /pay', 'POST /ship']";
+    let application = application(&with_input(&format!("{flow}\n[inputs.others]\n{flow}")));
+    let ids: Vec<_> = application.messages.iter().map(|message| message.id.as_str()).collect();
+    let flows = ["orders", "others"].map(|name| [1, 2, 3].map(|nth| format!("{name}-1.{nth}")));
+    assert_eq!(ids, flows.as_flattened());
+    assert!(application.messages.is_sorted_by_key(|message| message.due_ns));
+    assert_eq!(application.probe_length(), 3);
+}

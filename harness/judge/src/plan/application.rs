@@ -120,7 +120,16 @@ pub fn reference(
         Variation::Copies(copies) => set_copies(own, copies),
         Variation::Late(copies, late) => {
             set_copies(own, copies);
-            own.late = own.sends.extract_if(.., |send| late.contains(&send.message)).collect();
+            let load = application.load().len();
+            for (place, send) in own.sends.iter_mut().chain(&mut own.probe).enumerate() {
+                // The probe comes last anyway, unless it must wait for a request of its flow.
+                let is_last = place + 1 == application.messages.len();
+                let follows_late = own.late.iter().any(|earlier| earlier.message >= load);
+                if late.contains(&send.message) && (!is_last || follows_late) {
+                    own.late.push(*send);
+                    send.copies = 0;
+                }
+            }
         }
         Variation::Requeued(copies, message) => {
             // The later requests of its flow stay behind it, and the last flow stays last.

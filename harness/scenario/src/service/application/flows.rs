@@ -112,6 +112,19 @@ impl Flow {
     }
 }
 
+/// Moves the requests of the last flow behind those of other inputs, so that it can be held back whole.
+/// Each place in the list keeps its time.
+pub fn gather_last(application: &mut Application) {
+    let Some(last) = application.messages.len().checked_sub(1) else { return };
+    let times = Vec::from_iter(application.messages.iter().map(|message| message.due_ns));
+    for (moved, earlier) in application.earlier_in_flow(last).into_iter().enumerate() {
+        application.messages[earlier - moved..last].rotate_left(1);
+    }
+    for (message, due_ns) in application.messages.iter_mut().zip(times) {
+        message.due_ns = due_ns;
+    }
+}
+
 /// The index of an item in a list, to which it is added if it is new.
 fn index_of<T: PartialEq>(item: T, list: &mut Vec<T>) -> usize {
     list.iter().position(|other| *other == item).unwrap_or_else(|| {

@@ -129,6 +129,7 @@ pub fn read(
         return None;
     }
     application.messages.sort_by_key(|message| message.due_ns);
+    flows::gather_last(&mut application);
     let total = application.messages.len();
     if total > MESSAGES_MAX {
         let message = format!("the inputs have {total} messages; the maximum is {MESSAGES_MAX}");
