@@ -114,6 +114,34 @@ fn a_forgotten_session_is_opened_again() {
 
 #[test]
 #[ignore = "gate"]
+fn what_a_repeated_login_writes_is_no_violation() {
+    let project = shop("memory-sessions counts-logins", CRASH_AFTER_CART);
+    project.edit("app.toml", "select items from stock", "select items, count from stock, logins");
+    assert_inconclusive(&project.run_once(), "changes with each login");
+}
+
+#[test]
+#[ignore = "gate"]
+fn a_renewed_session_and_a_redirect_to_a_page_after_the_login_reject_nothing() {
+    for design in ["renews-sessions", "shows-new-cart"] {
+        let project = shop(design, CRASH_AFTER_CART);
+        project.edit("app.toml", "} },\n]", "} },\n'GET /carts/new',\n]");
+        let record = project.run_once();
+        assert_eq!(record.status, Status::Held, "{design}: {:?}", record.reasons);
+        assert_eq!(record.application().unwrap().acknowledged, 8, "{design}");
+    }
+}
+
+#[test]
+#[ignore = "gate"]
+fn a_request_that_every_flow_fails_at_never_holds() {
+    let project = shop("", CRASH_AFTER_CART);
+    project.edit("app.toml", "{reply.id}/pay\",", "{reply.id}/pay\", 'POST /carts/0/pay',");
+    assert_inconclusive(&project.run_once(), "orders-1.3 is rejected");
+}
+
+#[test]
+#[ignore = "gate"]
 fn the_whole_last_flow_must_work_after_the_faults() {
     let fault = CRASH_AFTER_CART.replace("nth = 2", "nth = 3");
     assert_inconclusive(&shop("no-more-carts", &fault).run_once(), "the last input failed");

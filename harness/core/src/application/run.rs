@@ -24,6 +24,8 @@ pub struct ApplicationPlan {
     /// Whether the sequences of SQL servers and stand-ins jump ahead before the load, as they do after
     /// a rollback or a repeated call.
     pub skips_sequences: bool,
+    /// Whether each login is made twice.
+    pub logs_in_twice: bool,
     /// Whether it matters when the rows of this reference run arrive.
     pub is_timed: bool,
     /// Whether the run is made to find the outputs, and so has none.
@@ -84,6 +86,8 @@ pub struct Observation {
     pub probe_ns: Option<Nanos>,
     /// The pairs of messages that the fault `overlap` has had handled at the same time.
     pub overlaps: Vec<Overlapped>,
+    /// Whether a login was sent again, because the application had forgotten its session.
+    pub has_repeated_login: bool,
     /// The calls that stand-ins have refused because of their idempotency keys.
     pub refused_keys: Vec<RefusedKey>,
     /// What the servers held at the end.

@@ -54,6 +54,8 @@ pub enum Variation {
     Serial(Vec<u32>, Vec<usize>),
     /// The run lasts this long, ns, which shows what the passing of time alone changes.
     Longer(Nanos),
+    /// Each login is made twice, which shows what a repeated one changes.
+    TwoLogins,
 }
 
 /// Completes the plan of a run of an application, except for what only its reference runs know.
@@ -148,6 +150,7 @@ pub fn reference(
             set_copies(own, copies);
         }
         Variation::Longer(length_ns) => own.min_length_ns = *length_ns,
+        Variation::TwoLogins => own.logs_in_twice = true,
     }
     plan
 }

@@ -10,6 +10,9 @@ DESIGN lists what differs from the correct shop:
   memory-sessions  keeps sessions in memory, which loses no data
   second-carts     makes a second cart for a repeated request, which is never paid
   conflicts        answers a repeated cart with 409, and without its id
+  counts-logins    counts each login in the table `logins`
+  renews-sessions  replaces the session at each payment, and answers an old one with 403
+  shows-new-cart   redirects a payment to the page that the login has read last
   no-more-carts    cannot make carts after a restart
 """
 
@@ -23,6 +26,7 @@ WAS_RESTARTED = os.path.exists("app.db")
 SCHEMA = f"""
     pragma journal_mode = wal;
     create table if not exists sessions (key);
+    create table if not exists logins as select 0 as count;
     create table if not exists carts (id integer primary key, ref, paid default 0);
     create table if not exists coupons (cart primary key);
     create table if not exists stock as select {os.environ.get("STOCK", "100")} as items"""
@@ -36,6 +40,8 @@ def log_in(db, form):
     key = os.urandom(16).hex()
     print("new session", key, "for", form["password"], flush=True)
     sessions_in_memory.add(key)
+    if "counts-logins" in DESIGN:
+        db.execute("update logins set count = count + 1")
     if "memory-sessions" not in DESIGN:
         db.execute("insert into sessions values (?)", [key])
     return 302, f"Set-Cookie: sessionid={key}; HttpOnly\r\nLocation: /\r\n", ""
@@ -108,14 +114,22 @@ def route(db, request, answer):
     key = cookies.get("sessionid")
     is_stored = db.execute("select 1 from sessions where key = ?", [key]).fetchone()
     if not is_stored and key not in sessions_in_memory:
-        return 302, f"Location: /login?next={path}\r\n", ""
+        status = 403 if "renews-sessions" in DESIGN else 302
+        return status, f"Location: /login?next={path}\r\n", ""
     if path == "/carts":
         return make_cart(db, form["ref"], answer)
     _, _, cart, action = path.split("/")
     if action == "coupon":
         db.execute("insert or ignore into coupons values (?)", [cart])
         return 200, "", ""
-    return pay(db, int(cart))
+    status, _, text = pay(db, int(cart))
+    if "renews-sessions" in DESIGN:
+        db.execute("delete from sessions where key = ?", [key])
+        sessions_in_memory.remove(key)
+        return status, "Set-Cookie: sessionid=renewed\r\n", text
+    if "shows-new-cart" in DESIGN:
+        return 302, "Location: /carts/new\r\n", ""
+    return status, "", text
 
 
 def serve(peer):

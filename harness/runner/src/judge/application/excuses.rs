@@ -41,6 +41,9 @@ const BY_BATCHES: &str = "has the right elements in its lists, but in other list
 const BY_TIME: &str = "still changes minutes after the last input, even without faults; if rows \
     come late, raise `drain_within` beyond that, and if they expire, lower it";
 
+const BY_LOGIN: &str = "differs, but it also changes with each login, and the application forgot \
+    one after a fault; leave out the rows and columns that a login writes";
+
 pub struct Excuses<'a> {
     pub comparison: &'a Comparison<'a>,
     pub shape: &'a Shape,
@@ -62,6 +65,7 @@ impl Excuses<'_> {
             self.excuse_links(number, compared);
             self.excuse_batches(number, compared, right);
             self.excuse_time(number, compared)?;
+            self.excuse_login(number, compared)?;
         }
         Ok(())
     }
@@ -281,6 +285,19 @@ impl Excuses<'_> {
             references(&Variation::Longer(run.length_ns.next_multiple_of(LENGTH_STEP_NS)))?;
         if self.rows(number, &longer) != self.rows(number, &expectation.plain) {
             take_back_all(compared, BY_TIME);
+        }
+        Ok(())
+    }
+
+    /// Takes back all differences if a login was repeated, and that alone changes the output.
+    fn excuse_login(&self, number: usize, compared: &mut Compared) -> Result<(), String> {
+        let Comparison { run, expectation, references, .. } = self.comparison;
+        if compared.differences.count() == 0 || !run.application.has_repeated_login {
+            return Ok(());
+        }
+        let twice = references(&Variation::TwoLogins)?;
+        if self.rows(number, &twice) != self.rows(number, &expectation.plain) {
+            take_back_all(compared, BY_LOGIN);
         }
         Ok(())
     }

@@ -15,7 +15,7 @@ use super::progress::Progress;
 use crate::cluster::builtin::requests::{Delivery, Request};
 use crate::error::{Error, Result};
 use aftermath_connectors::{Known, Reply};
-use aftermath_core::application::Message;
+use aftermath_core::application::{Destination, Message};
 
 const UNAUTHORIZED: u16 = 401;
 const FORBIDDEN: u16 = 403;
@@ -101,6 +101,7 @@ impl Browser<'_> {
                 return Ok(delivery);
             }
         }
+        progress.run.recorded.lock().application.has_repeated_login |= has_session;
         match self.log_in(login)? {
             Delivery::Acknowledged => {}
             // Whatever has become of the login, the request itself was not sent.
@@ -186,11 +187,30 @@ impl Browser<'_> {
 
     fn asks_for_login(&self, message: usize, reply: &Reply) -> bool {
         let plan = self.progress.plan;
-        // Some frameworks say 403 for a missing session. Without a fault, it means what it says.
-        let is_unusual = !plan.is_reference && !plan.rejected.contains(&message);
+        // Some frameworks say 403 for a missing session. Without a fault, it means what it says,
+        // unless another flow has ended the session.
+        let is_unusual = (!plan.is_reference && !plan.rejected.contains(&message))
+            || self.has_other_flow_renewed_session(message);
         reply.status == UNAUTHORIZED
             || (reply.status == FORBIDDEN && is_unusual)
             || self.leads_to_login(message, reply)
+    }
+
+    fn has_other_flow_renewed_session(&self, message: usize) -> bool {
+        let Progress { application, sessions, .. } = self.progress;
+        let login = self.login_of(message);
+        let sessions = sessions.lock();
+        let Some(session) = login.and_then(|login| sessions.logins.get(&login)) else {
+            return false;
+        };
+        let is_renewed = |(name, value): (&String, &String)| {
+            session.cookies.get(name).is_some_and(|first| first != value)
+        };
+        sessions.replies.iter().any(|(other, reply)| {
+            self.login_of(*other) == login
+                && !application.is_same_flow(*other, message)
+                && reply.cookies.iter().any(is_renewed)
+        })
     }
 
     /// Whether a reply redirects to the login page. Any other redirect acknowledges a form.
@@ -203,8 +223,20 @@ impl Browser<'_> {
         let target = page(location);
         let letters = target.to_lowercase().replace(['-', '_'], "");
         let is_named_so = letters.split(['/', '.']).any(|word| LOGIN_WORDS.contains(&word));
-        let last = self.progress.application.logins[login].requests.last();
-        is_named_so || (!target.is_empty() && last.is_some_and(|last| page(&last.path) == target))
+        let mut own = self.requests_until_password(login).iter();
+        is_named_so || (!target.is_empty() && own.any(|request| page(&request.path) == target))
+    }
+
+    /// The requests of a login without the pages that it reads afterwards, which need the session.
+    fn requests_until_password(&self, login: usize) -> &[Message] {
+        let application = self.progress.application;
+        let requests = &application.logins[login].requests;
+        let is_get = |request: &Message| {
+            let destination = &application.inputs[request.input].destination;
+            matches!(destination, Destination::Http { method, .. } if method == "GET")
+        };
+        let last = requests.iter().rposition(|request| !is_get(request));
+        last.map_or(requests, |last| &requests[..=last])
     }
 }
 

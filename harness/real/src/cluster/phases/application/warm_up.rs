@@ -26,6 +26,9 @@ pub fn warm_up(progress: &Progress) -> Result<()> {
     }
     outlast_failures(progress);
     log_in(progress)?;
+    if progress.plan.logs_in_twice {
+        log_in(progress)?;
+    }
     // Kafka forgets what a consumer reads if it dies before its first commit, so the connector must
     // have seen that before. An error shows again at the end, where it matters.
     let mut servers = run.spec.roles.iter().filter_map(|role| role.server.as_ref());
