@@ -61,6 +61,11 @@ pub struct Reply {
 }
 
 impl Reply {
+    /// The value of a cookie as a placeholder gives it.
+    pub fn decoded(cookie: &str) -> String {
+        percent_encoding::percent_decode_str(cookie).decode_utf8_lossy().into()
+    }
+
     /// Adds a later reply, whose fields and cookies replace those of the same names.
     pub fn add(&mut self, later: Reply) {
         self.fields.extend(later.fields);

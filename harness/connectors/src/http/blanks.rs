@@ -4,7 +4,7 @@
 use super::reply::without_host;
 use crate::connector::Reply;
 use aftermath_core::application::{Blank, Message};
-use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde_json::Value;
 use std::collections::BTreeMap;
 
@@ -69,7 +69,7 @@ impl Known<'_> {
                     let others = listed(cookies.keys().copied());
                     return Err(format!("no reply has set the cookie `{name}`{others}"));
                 };
-                return Ok(percent_decode_str(value).decode_utf8_lossy().into());
+                return Ok(Reply::decoded(value).into());
             }
             Blank::Login(field) => (self.login, "the login".to_string(), field),
             Blank::Reply { position, field } => {

@@ -14,18 +14,6 @@ use std::collections::BTreeMap;
 
 const LOCATION: &str = "location";
 
-/// The entities with which templates escape the value of an attribute. `&amp;` must be the last.
-const ENTITIES: [(&str, &str); 8] = [
-    ("&quot;", "\""),
-    ("&#34;", "\""),
-    ("&#39;", "'"),
-    ("&#x27;", "'"),
-    ("&#x2B;", "+"),
-    ("&lt;", "<"),
-    ("&gt;", ">"),
-    ("&amp;", "&"),
-];
-
 pub fn of(status: u16, headers: &Headers, body: &[u8]) -> Reply {
     let mut fields = BTreeMap::new();
     match serde_json::from_slice(body) {
@@ -34,7 +22,7 @@ pub fn of(status: u16, headers: &Headers, body: &[u8]) -> Reply {
     }
     let location = headers.get(LOCATION).map(|url| without_host(url).to_string());
     if let Some(location) = &location {
-        fields.entry(LOCATION.to_string()).or_insert_with(|| location.as_str().into());
+        fields.insert(LOCATION.to_string(), location.as_str().into());
     }
     let cookies = headers.all("set-cookie").filter_map(cookie).collect();
     Reply { status, location, fields, cookies }
@@ -82,11 +70,38 @@ fn attribute(tag: &str, name: &str) -> Option<String> {
         quote @ ('"' | '\'') => rest[1..].split(quote).next()?,
         _ => rest.split(char::is_whitespace).next()?,
     };
-    let mut value = escaped.to_string();
-    for (entity, character) in ENTITIES {
-        value = value.replace(entity, character);
+    Some(unescaped(escaped))
+}
+
+fn unescaped(text: &str) -> String {
+    let mut pieces = text.split('&');
+    let mut plain = pieces.next().unwrap_or_default().to_string();
+    for piece in pieces {
+        match piece.split_once(';').and_then(|(name, rest)| Some((character(name)?, rest))) {
+            Some((character, rest)) => plain += &format!("{character}{rest}"),
+            None => plain += &format!("&{piece}"),
+        }
     }
-    Some(value)
+    plain
+}
+
+/// What an entity such as `amp`, `#43` or `#x2B` stands for.
+fn character(entity: &str) -> Option<char> {
+    match entity {
+        "amp" => Some('&'),
+        "apos" => Some('\''),
+        "gt" => Some('>'),
+        "lt" => Some('<'),
+        "quot" => Some('"'),
+        _ => {
+            let digits = entity.strip_prefix('#')?;
+            let code = match digits.strip_prefix(['x', 'X']) {
+                Some(digits) => u32::from_str_radix(digits, 16),
+                None => digits.parse(),
+            };
+            char::from_u32(code.ok()?)
+        }
+    }
 }
 
 /// The name and the value in a header `Set-Cookie`. Its path, domain and lifetime are not followed.

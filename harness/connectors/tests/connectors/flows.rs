@@ -43,6 +43,15 @@ fn a_page_has_the_fields_of_its_form_and_its_location() {
 }
 
 #[test]
+fn every_entity_is_decoded_once_and_the_header_is_the_location() {
+    let page =
+        "<input name=token value='&#43;&#x2F;&#039;&amp;lt;&x'><input name=location value=Rome>";
+    let reply = reply("Location: /trips/7\r\n", page);
+    assert_eq!(reply.fields["token"], "+/'&lt;&x");
+    assert_eq!(reply.fields["location"], "/trips/7");
+}
+
+#[test]
 fn a_flow_changes_the_cookies_of_its_login() {
     let login = reply("Set-Cookie: a=1; Path=/\r\nSet-Cookie: b=2\r\nSet-Cookie: c=3\r\n", "");
     let first = reply("set-cookie: a=x%3D\r\nSet-Cookie: b=\"\"; Max-Age=0\r\n", "");

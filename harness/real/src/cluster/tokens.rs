@@ -31,15 +31,16 @@ impl Tokens {
     /// Adds the secrets in a reply to a login. Other fields, such as the id of the user, stay visible,
     /// because outputs are compared by them.
     pub fn add_issued(&self, application: &Application, login: usize, reply: &Reply) {
-        let mut issued: Vec<&str> = Vec::new();
+        let mut issued: Vec<String> = Vec::new();
         for (name, value) in &reply.cookies {
             if is_secret_name(name) || value.len() >= LONG_COOKIE {
-                issued.push(value.trim_matches('"'));
+                let value = value.trim_matches('"');
+                issued.extend([value.to_string(), Reply::decoded(value)]);
             }
         }
         for (name, value) in &reply.fields {
             if is_secret_name(name) || is_sent_as_credential(application, login, name) {
-                issued.extend(value.as_str());
+                issued.extend(value.as_str().map(String::from));
             }
         }
         // A row that has the session of the wrong user must still differ.
@@ -47,8 +48,8 @@ impl Tokens {
         let mask = if has_several { format!("{MASK}{}", login + 1) } else { MASK.to_string() };
         let mut tokens = self.0.lock();
         for token in issued.into_iter().filter(|token| token.len() >= LENGTH_MIN) {
-            if tokens.iter().all(|(known, _)| known != token) {
-                tokens.push((token.to_string(), mask.clone()));
+            if tokens.iter().all(|(known, _)| *known != token) {
+                tokens.push((token, mask.clone()));
             }
         }
         tokens.sort_by_key(|(token, _)| Reverse(token.len()));
