@@ -81,6 +81,9 @@ pub trait Supervisor {
     /// The time at which the run is to stop for good, once that is known.
     fn stop_ns(&self) -> Option<i64>;
 
+    /// Whether the clocks start half an hour before those of other runs.
+    fn is_earlier(&self) -> bool;
+
     /// Takes the processes of the hosts when that time has come. They are stopped and no longer
     /// traced.
     fn stay_stopped(&mut self, processes: io::Result<Vec<HostProcess>>) -> !;

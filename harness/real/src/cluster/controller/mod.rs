@@ -59,7 +59,7 @@ pub fn main() -> io::Result<()> {
     images::mount_linked()?;
     match exchange::read_request()? {
         Request::Probe => probe_network(),
-        Request::Run(spec, plan, _) if spec.deterministic => simulate(&spec, &plan),
+        Request::Run(spec, plan, purpose) if spec.deterministic => simulate(&spec, &plan, purpose),
         Request::Run(spec, plan, purpose) => {
             cover_bundles(&spec)?;
             control(&spec, *plan, purpose)
@@ -102,7 +102,7 @@ fn cover_bundles(spec: &ClusterSpec) -> io::Result<()> {
     Ok(())
 }
 
-fn simulate(spec: &ClusterSpec, plan: &WorkloadPlan) -> io::Result<()> {
+fn simulate(spec: &ClusterSpec, plan: &WorkloadPlan, purpose: Purpose) -> io::Result<()> {
     if let Some(origin) = &spec.archiving.origin {
         origin::present(origin, spec.archiving.disks.as_deref())?;
     }
@@ -111,7 +111,15 @@ fn simulate(spec: &ClusterSpec, plan: &WorkloadPlan) -> io::Result<()> {
     let link_effects = links.map(|link| link.map(|link| link.effect())).collect();
     let with_copies = nodes_with_copies(spec, plan);
     let mut controller = subprocess(SIMULATED);
-    simulator::run(controller.stdin(Stdio::null()), spec, plan, link_effects, &with_copies)
+    let is_earlier = matches!(purpose, Purpose::Snapshot { .. });
+    simulator::run(
+        controller.stdin(Stdio::null()),
+        spec,
+        plan,
+        link_effects,
+        &with_copies,
+        is_earlier,
+    )
 }
 
 /// Makes one run, in real or in virtual time, and writes its result.

@@ -119,6 +119,7 @@ fn prepare_folder(request: &Request) -> Result<Guard> {
                 let mut maker = spec.clone();
                 // The archive has only the disks of the run itself.
                 maker.archiving.disks = None;
+                maker.computing = None;
                 let make = |has_programs| prepare(&maker, plan, Purpose::Snapshot { has_programs });
                 let (made, _) = make(true).or_else(|_| make(false))?;
                 keep(made.folder())

@@ -2,8 +2,8 @@
 //! and the migrations. A run of its own starts those nodes and stops them again, as `docker compose
 //! up` and `stop` would. All later runs start from a copy of their disks and shared volumes.
 //!
-//! An entry is named after a hash of the images' digests, of the roles with their scripts and
-//! variables, and of the size and dates of each file in their bind mounts. So none is ever stale.
+//! An entry is named after a hash of this build, of the images' digests, of the roles with their
+//! scripts and variables, and of the size and dates of each file in their bind mounts. So none is ever stale.
 
 use super::{layout, prepared};
 use crate::os::cache;
@@ -19,10 +19,15 @@ use std::hash::{Hash, Hasher};
 use std::io;
 use std::os::unix::fs::MetadataExt;
 use std::path::Path;
-use std::sync::Mutex;
+use std::sync::{LazyLock, Mutex};
+use std::time::UNIX_EPOCH;
 
 /// These folders change without a change of the application.
 const NOT_HASHED: [&str; 3] = [".git", "__pycache__", "aftermath-out"];
+
+/// In real time, the tokens and leases of an earlier first start would have run out.
+static HOUR: LazyLock<u64> =
+    LazyLock::new(|| UNIX_EPOCH.elapsed().unwrap_or_default().as_secs() / 3_600);
 
 fn is_database(role: &Role) -> bool {
     let protocol = role.server.as_ref().and_then(|server| server.protocol);
@@ -49,6 +54,7 @@ pub fn keeps(spec: &ClusterSpec, role: &Role) -> bool {
 fn depends_only_on_images(spec: &ClusterSpec, role: &Role) -> bool {
     let mut earlier = spec.roles.iter().filter(|other| role.after.contains(&other.name));
     role.image.is_some()
+        && !role.start.replace("${", "$").contains("$SEED")
         && role.setup.is_none()
         && role.prepare.is_none()
         && earlier.all(|other| other.server.is_some() || depends_only_on_images(spec, other))
@@ -119,7 +125,11 @@ fn copy_disks(spec: &ClusterSpec, from: &Path, to: &Path) -> io::Result<()> {
 
 fn key(spec: &ClusterSpec) -> io::Result<u64> {
     let mut hash = TraceHash::default();
-    (env!("CARGO_PKG_VERSION"), spec.deterministic, &spec.vars).hash(&mut hash);
+    let build = fs::metadata("/proc/self/exe")?;
+    (build.len(), build.mtime(), spec.deterministic, &spec.vars).hash(&mut hash);
+    if !spec.deterministic {
+        HOUR.hash(&mut hash);
+    }
     serde_json::to_string(&spec.roles)?.hash(&mut hash);
     for source in bind_mounts(spec) {
         hash_of_files(&spec.folder.join(source))?.hash(&mut hash);

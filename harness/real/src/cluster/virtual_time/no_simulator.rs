@@ -22,6 +22,7 @@ pub fn run(
     _: &WorkloadPlan,
     _: Vec<Option<LinkEffect>>,
     _: &[String],
+    _: bool,
 ) -> io::Result<()> {
     join()
 }
