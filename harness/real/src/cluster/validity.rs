@@ -71,7 +71,7 @@ pub fn file_outside(run: &Run, node: &Node) -> Option<String> {
 }
 
 /// A file that a node from an image may have written during the load, and that is not on its disk. A
-/// file that is mounted by itself shows only while it is open.
+/// write to a mapped file may not have changed its date yet, so open files count too.
 fn file_outside_volumes(node: &Node, image: &Unpacked) -> Option<String> {
     let is_in_bind_mount = |file: &PathBuf| {
         let volume = image.volumes.iter().rfind(|volume| file.starts_with(&volume.target));

@@ -114,6 +114,19 @@ fn a_task_whose_result_no_snapshot_would_keep_is_made_in_each_run() {
 
 #[test]
 #[ignore = "gate"]
+fn a_task_that_writes_a_singly_mounted_file_is_made_in_each_run() {
+    let project = project();
+    project.folder.write("result", "none\n");
+    let mount = "'./result:/etc/result'";
+    project.edit("app.toml", ">/shared/schema; echo migrating", ">/etc/result");
+    project.edit("app.toml", "\"./conf:/conf\"]", &format!("'./conf:/conf', {mount}]"));
+    project.edit("app.toml", "\"shared:/shared\"]", &format!("'shared:/shared', {mount}]"));
+    project.edit("app.toml", "vars = { ACK_FIRST = \"\" }", "vars.SCHEMA = '/etc/result'");
+    sees(&project, "hello entered 999 /srv v1 seeded clean");
+}
+
+#[test]
+#[ignore = "gate"]
 fn an_image_is_saved_from_docker_once_and_never_pulled() {
     let project = project();
     fs::rename(project.folder.at("images.tar"), project.folder.at("engine.tar")).unwrap();
@@ -171,15 +184,15 @@ fn a_power_loss_proves_nothing_about_data_outside_the_volumes() {
     project.edit(
         "app.toml",
         "volumes = [\"shared:/shared\"]",
-        "volumes = ['shared:/shared', './conf:/conf']",
+        "volumes = ['shared:/shared', './conf:/conf', './single:/etc/single']",
     );
+    project.folder.write("single", "");
     // The shell syncs nothing, so the output must lie where no power loss reaches.
     project.edit("app.toml", "data/out.txt", "$RUN/shared/out.txt");
     let text = text_of(&project.folder.at("app.toml"));
     // The doubt names the first of the changed files.
-    for (copy, named) in
-        [("/orders.log", "/orders.log"), ("/conf/copy", "/conf/copy"), ("", "/shared/")]
-    {
+    for copy in ["/orders.log", "/conf/copy", "/etc/single", ""] {
+        let named = if copy.is_empty() { "/shared/" } else { copy };
         let vars = format!("OUT = '/shared/out.txt', COPY = '{copy}'");
         project.folder.write("app.toml", text.replace("ACK_FIRST = \"\"", &vars));
         let ran = with_own_docker(&project, &RUN).exits(3);

@@ -5,14 +5,32 @@ use crate::cluster::sandbox::layout;
 use aftermath_core::image::{Unpacked, VolumeSource};
 use std::collections::BTreeMap;
 use std::fs;
-use std::os::unix::fs::MetadataExt;
+use std::os::unix::fs::{FileTypeExt, MetadataExt};
 use std::path::{Path, PathBuf};
 
-/// Programs keep no data in these folders, under these names, or in files with these endings. Stripe's
-/// SDK writes `telemetry_id` at its first call.
-const SCRATCH_FOLDERS: [&str; 5] = ["/etc", "/run", "/var/cache", "/var/log", "/var/run"];
+/// Programs keep no data under these names, or in files with these endings. Stripe's SDK writes
+/// `telemetry_id` at its first call.
 const SCRATCH_NAMES: [&str; 3] = [".cache", "__pycache__", "telemetry_id"];
 const SCRATCH_ENDINGS: [&str; 3] = ["lock", "pid", "pyc"];
+
+/// What counts as data in a place.
+struct Rule {
+    scratch_folders: &'static [&'static str],
+    /// Whether empty files, links and the marks of removed files count.
+    counts_names: bool,
+}
+
+/// Programs touch empty files in their image to show that they are alive.
+const IN_IMAGE: Rule = Rule {
+    scratch_folders: &["/etc", "/run", "/var/cache", "/var/log", "/var/run"],
+    counts_names: false,
+};
+
+const IN_MOUNT: Rule =
+    Rule { scratch_folders: &["/run", "/var/cache", "/var/log", "/var/run"], counts_names: true };
+
+/// A task may leave its result anywhere.
+const ALL: Rule = Rule { scratch_folders: &[], counts_names: true };
 
 /// The size and the real date of each file that may be data, by its path in the image.
 #[derive(Default)]
@@ -22,11 +40,11 @@ impl Written {
     /// The files in all such places. Other nodes may have written those of a shared mount.
     pub fn by(node: &str, image: &Unpacked) -> Written {
         let mut written = Written::over_image(node);
-        written.0.extend(Written::in_bind_mounts(image).0);
+        written.add_bind_mounts(image, &IN_MOUNT);
         for volume in &image.volumes {
             if let VolumeSource::Shared(name) = &volume.source {
                 let folder = layout::outside(&layout::shared_volume(name));
-                written.add(folder.as_ref(), volume.target.as_ref());
+                written.add(folder.as_ref(), volume.target.as_ref(), &IN_MOUNT);
             }
         }
         written
@@ -34,17 +52,13 @@ impl Written {
 
     pub fn over_image(node: &str) -> Written {
         let mut written = Written::default();
-        written.add(&upper(node), Path::new("/"));
+        written.add(&upper(node), Path::new("/"), &IN_IMAGE);
         written
     }
 
-    pub fn in_bind_mounts(image: &Unpacked) -> Written {
+    pub fn anywhere_in_bind_mounts(image: &Unpacked) -> Written {
         let mut written = Written::default();
-        for volume in &image.volumes {
-            if let VolumeSource::Bind(source) = &volume.source {
-                written.add(&upper(&layout::bound(source)), volume.target.as_ref());
-            }
-        }
+        written.add_bind_mounts(image, &ALL);
         written
     }
 
@@ -52,35 +66,47 @@ impl Written {
         self.0.is_empty()
     }
 
-    /// The first file that is new or has changed.
+    /// The first file that is new or has changed, or else the first that is gone.
     pub fn since(&self, earlier: &Written) -> Option<PathBuf> {
-        let mut files = self.0.iter();
-        files
-            .find(|(path, state)| earlier.0.get(*path) != Some(state))
-            .map(|(path, _)| path.clone())
+        let mut paths = self.0.keys().chain(earlier.0.keys());
+        paths.find(|path| self.0.get(*path) != earlier.0.get(*path)).cloned()
     }
 
-    fn add(&mut self, folder: &Path, in_image: &Path) {
-        for entry in fs::read_dir(folder).into_iter().flatten().flatten() {
-            let path = in_image.join(entry.file_name());
-            match entry.metadata() {
-                _ if is_scratch(&path) => {}
-                Ok(about) if about.is_dir() => self.add(&entry.path(), &path),
-                Ok(about) if about.is_file() && about.len() > 0 => {
-                    self.0.insert(path, (about.len(), about.mtime(), about.mtime_nsec()));
-                }
-                _ => {}
+    /// A folder has a layer with its changes, and a single file is a copy.
+    fn add_bind_mounts(&mut self, image: &Unpacked, rule: &Rule) {
+        for volume in &image.volumes {
+            if let VolumeSource::Bind(source) = &volume.source {
+                let name = layout::bound(source);
+                let copy = PathBuf::from(layout::outside(&name));
+                let place = if copy.is_file() { copy } else { upper(&name) };
+                self.add(&place, volume.target.as_ref(), rule);
             }
         }
+    }
+
+    fn add(&mut self, place: &Path, in_image: &Path, rule: &Rule) {
+        let Ok(about) = place.symlink_metadata() else { return };
+        if rule.is_scratch(in_image) || about.file_type().is_socket() {
+            return;
+        }
+        if about.is_dir() {
+            for entry in fs::read_dir(place).into_iter().flatten().flatten() {
+                self.add(&entry.path(), &in_image.join(entry.file_name()), rule);
+            }
+        } else if rule.counts_names || (about.is_file() && about.len() > 0) {
+            self.0.insert(in_image.into(), (about.len(), about.mtime(), about.mtime_nsec()));
+        }
+    }
+}
+
+impl Rule {
+    fn is_scratch(&self, path: &Path) -> bool {
+        self.scratch_folders.iter().any(|folder| path.starts_with(folder))
+            || path.iter().any(|part| SCRATCH_NAMES.iter().any(|name| part == *name))
+            || path.extension().is_some_and(|end| SCRATCH_ENDINGS.iter().any(|it| end == *it))
     }
 }
 
 fn upper(layer: &str) -> PathBuf {
     Path::new(&layout::outside(&layout::layer(layer))).join(layout::UPPER)
-}
-
-fn is_scratch(path: &Path) -> bool {
-    SCRATCH_FOLDERS.iter().any(|folder| path.starts_with(folder))
-        || path.iter().any(|part| SCRATCH_NAMES.iter().any(|name| part == *name))
-        || path.extension().is_some_and(|ending| SCRATCH_ENDINGS.iter().any(|it| ending == *it))
 }

@@ -1,8 +1,8 @@
 //! The run that makes a snapshot. It starts the servers and the nodes whose disks the snapshot keeps,
 //! and stops them again. `sandbox/snapshot.rs` says which those are.
 //!
-//! Later runs skip the tasks, so this run fails if one has left a result that the snapshot would lose.
-//! It is then made again with the servers alone.
+//! Later runs skip the tasks, so this run fails if a task or a program has left a result that the
+//! snapshot would lose. It is then made again with the servers alone.
 
 use super::startup::start_next;
 use crate::cluster::node::Node;
@@ -11,6 +11,7 @@ use crate::cluster::run::Run;
 use crate::cluster::sandbox::{layout, snapshot};
 use crate::cluster::threads::{in_parallel, poll_until};
 use crate::error::{Error, Result};
+use aftermath_core::servers::Protocol;
 use std::fs;
 use std::time::{Duration, Instant};
 
@@ -27,30 +28,55 @@ pub fn start_and_stop(run: &Run, has_programs: bool) -> Result<()> {
     let incomplete =
         || Err(Error::Setup("a snapshot would lose a result of the first start".into()));
 
+    let images =
+        Vec::from_iter(programs.iter().chain(&databases).filter_map(|it| it.role.unpacked()));
+    let mounted =
+        Vec::from_iter(images.iter().map(|image| Written::anywhere_in_bind_mounts(image)));
+    let mut stand_ins = forgetful.clone();
+    stand_ins.retain(|node| protocol_of(node).is_some_and(Protocol::is_stand_in));
+    let mut traffic_before_programs = None;
+
     let mut waiting = [&servers[..], &programs].concat();
     while !waiting.is_empty() {
         let before = traffic(run, &forgetful);
         let started = start_next(run, &mut waiting)?;
-        let has_task = started.iter().any(|node| node.role.is_once);
-        if has_task && (before.is_none() || traffic(run, &forgetful) != before) {
+        // A program too may keep in memory what a task tells it.
+        let is_lasting = |node: &&Node| node.role.server.is_none() && !node.role.is_once;
+        let lasting = Vec::from_iter(started.iter().copied().filter(is_lasting));
+        let is_unheard =
+            before.is_some() && traffic(run, &forgetful) == before && lasting.is_empty();
+        if started.iter().any(|node| node.role.is_once) && !is_unheard {
             return incomplete();
         }
-        // A program too may keep in memory what a later task tells it.
-        forgetful.extend(started.iter().filter(|it| it.role.server.is_none() && !it.role.is_once));
+        if started.iter().any(|node| node.role.server.is_some()) {
+            traffic_before_programs = traffic(run, &stand_ins);
+        }
+        forgetful.extend(lasting);
     }
-    for nodes in [&programs, &servers] {
-        in_parallel(nodes, |node| stop(node));
-    }
-    let mut images = programs.iter().chain(&databases).filter_map(|node| node.role.unpacked());
-    if images.any(|image| !Written::in_bind_mounts(image).is_empty())
-        || databases.iter().any(|node| !Written::over_image(node.name()).is_empty())
-    {
+    in_parallel(&programs, |node| stop(node));
+    // A database may now have an id that the stand-in of the next run would hand out again.
+    let is_unheard =
+        traffic_before_programs.is_some() && traffic(run, &stand_ins) == traffic_before_programs;
+    let may_have_called = !stand_ins.is_empty() && !programs.is_empty() && !is_unheard;
+    in_parallel(&servers, |node| stop(node));
+
+    let mut mounts = images.iter().zip(&mounted);
+    let has_changed_mount = mounts
+        .any(|(image, before)| Written::anywhere_in_bind_mounts(image).since(before).is_some());
+    // Under Compose, what a task writes over its image is lost too.
+    let mut lasting = programs.iter().chain(&databases).filter(|node| !node.role.is_once);
+    let has_changed_image = lasting.any(|node| !Written::over_image(node.name()).is_empty());
+    if may_have_called || has_changed_mount || has_changed_image {
         return incomplete();
     }
     for node in databases {
         fs::write(layout::outside(&layout::done(node.name())), "")?;
     }
     Ok(())
+}
+
+fn protocol_of(node: &Node) -> Option<Protocol> {
+    node.role.server.as_ref()?.protocol
 }
 
 /// The bytes that these nodes have sent and received; `None` if that is not known.
