@@ -132,4 +132,18 @@ mod wide {
         let error = project.aftermath(&["run", "app.toml"]).exits(2).stderr;
         assert!(error.contains("has refused the certificate of a stand-in"), "{error}");
     }
+
+    #[test]
+    #[ignore = "wide"]
+    fn a_program_that_leaves_after_the_handshake_is_told_too() {
+        let project = mailer("marks-first", "starttls", "");
+        let leaves = "create_default_context())\n        connection.close()";
+        project.edit(
+            "mailer.py",
+            "starttls(context=ssl.create_default_context())",
+            &format!("starttls(context=ssl.{leaves}"),
+        );
+        let error = project.aftermath(&["run", "app.toml"]).exits(2).stderr;
+        assert!(error.contains("has left a stand-in after the handshake"), "{error}");
+    }
 }

@@ -15,3 +15,6 @@ pub const SECRETS: &str = "secrets";
 
 /// It exists once a program has refused the certificate.
 pub const DISTRUSTED: &str = "distrusted";
+
+/// The folder that has a file for each stand-in whose clients have so far all left without a request.
+pub const UNUSED: &str = "unused";

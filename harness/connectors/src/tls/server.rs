@@ -18,6 +18,7 @@ use std::io::{self, Read, Write};
 use std::net::TcpStream;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 /// The alerts with which clients refuse a certificate.
 const REFUSALS: [AlertDescription; 3] = [
@@ -29,6 +30,7 @@ const REFUSALS: [AlertDescription; 3] = [
 pub struct Acceptor {
     config: Arc<ServerConfig>,
     folder: PathBuf,
+    is_used: Arc<AtomicBool>,
 }
 
 impl Acceptor {
@@ -50,21 +52,40 @@ impl Acceptor {
         config.send_tls13_tickets = 0;
         config.session_storage = Arc::new(NoServerSessionStorage {});
         config.key_log = Arc::new(Secrets::in_folder(folder));
-        Ok(Acceptor { config: Arc::new(config), folder: folder.to_path_buf() })
+        Ok(Acceptor {
+            config: Arc::new(config),
+            folder: folder.to_path_buf(),
+            is_used: Arc::default(),
+        })
     }
 
     /// Makes the handshake.
     pub(crate) fn accept(&self, mut socket: TcpStream) -> io::Result<Box<dyn Stream>> {
         let mut tls = ServerConnection::new(Arc::clone(&self.config)).map_err(io::Error::other)?;
+        let mark = self.folder.join(files::UNUSED).join(socket.local_addr()?.ip().to_string());
         while tls.is_handshaking() {
-            if let Err(error) = tls.complete_io(&mut socket) {
+            let progress = tls.complete_io(&mut socket);
+            // Some clients, such as Node, check the certificate afterwards and leave without an alert.
+            if tls.negotiated_cipher_suite().is_some() && !self.is_used.load(Ordering::SeqCst) {
+                fs::create_dir_all(self.folder.join(files::UNUSED))?;
+                fs::write(&mark, "")?;
+                // Another connection may have got its request meanwhile.
+                if self.is_used.load(Ordering::SeqCst) {
+                    let _ = fs::remove_file(&mark);
+                }
+            }
+            if let Err(error) = progress {
                 if is_refusal(&error) {
                     fs::write(self.folder.join(files::DISTRUSTED), "")?;
                 }
                 return Err(error);
             }
         }
-        Ok(Box::new(Encrypted(StreamOwned::new(tls, socket))))
+        Ok(Box::new(Encrypted {
+            stream: StreamOwned::new(tls, socket),
+            mark,
+            is_used: Arc::clone(&self.is_used),
+        }))
     }
 }
 
@@ -74,28 +95,37 @@ fn is_refusal(error: &io::Error) -> bool {
 }
 
 /// A connection that announces its end. Clients would otherwise take that end for an error.
-struct Encrypted(StreamOwned<ServerConnection, TcpStream>);
+struct Encrypted {
+    stream: StreamOwned<ServerConnection, TcpStream>,
+    /// The file that says that the stand-in is unused.
+    mark: PathBuf,
+    is_used: Arc<AtomicBool>,
+}
 
 impl Read for Encrypted {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
-        self.0.read(buffer)
+        let count = self.stream.read(buffer)?;
+        if count > 0 && !self.is_used.swap(true, Ordering::SeqCst) {
+            let _ = fs::remove_file(&self.mark);
+        }
+        Ok(count)
     }
 }
 
 impl Write for Encrypted {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
-        self.0.write(bytes)
+        self.stream.write(bytes)
     }
 
     fn flush(&mut self) -> io::Result<()> {
-        self.0.flush()
+        self.stream.flush()
     }
 }
 
 impl Drop for Encrypted {
     fn drop(&mut self) {
-        self.0.conn.send_close_notify();
+        self.stream.conn.send_close_notify();
         // The client may have gone already.
-        let _ = self.0.conn.write_tls(&mut self.0.sock);
+        let _ = self.stream.conn.write_tls(&mut self.stream.sock);
     }
 }

@@ -84,6 +84,14 @@ pub fn is_bundle(path: &Path) -> bool {
     BUNDLES.iter().any(|end| path.ends_with(end)) || is_java_store(path)
 }
 
+/// An application may give its own authority such a name, but a public bundle has dozens of them.
+fn is_own_authority(path: &Path) -> bool {
+    const PUBLIC_BYTES_MIN: u64 = 20_000;
+    let names = ["ca-bundle.crt", "ca-bundle.pem", "data/cacert.pem", "ssl/cacert.pem"];
+    names.iter().any(|end| path.ends_with(end))
+        && path.metadata().is_ok_and(|about| about.len() < PUBLIC_BYTES_MIN)
+}
+
 fn is_java_store(path: &Path) -> bool {
     JAVA_STORES.iter().any(|end| path.ends_with(end))
 }
@@ -91,7 +99,7 @@ fn is_java_store(path: &Path) -> bool {
 /// Covers bundles with the authority, in the current mount namespace. `folder` is where this process
 /// sees [`layout::TRUST`].
 pub fn cover(bundles: &[PathBuf], folder: &Path) -> io::Result<()> {
-    for bundle in bundles {
+    for bundle in bundles.iter().filter(|bundle| !is_own_authority(bundle)) {
         let own = if is_java_store(bundle) { files::AUTHORITY_FOR_JAVA } else { files::AUTHORITY };
         bind(folder.join(own), bundle)?;
     }
@@ -127,15 +135,26 @@ pub fn issue(spec: &ClusterSpec) -> io::Result<()> {
     fs::rename(layout::TRUST, layout::outside(layout::TRUST))
 }
 
-/// Says so if a program has refused the certificate of a stand-in.
-pub fn refusal(spec: &ClusterSpec) -> Option<String> {
-    let mark = Path::new(&layout::outside(layout::TRUST)).join(files::DISTRUSTED);
-    (is_needed(spec) && mark.exists()).then(|| {
-        "a program has refused the certificate of a stand-in, so it reads authorities of its own; \
-         let it read the file $SSL_CERT_FILE, or name the folder of its packages in a variable of \
-         [vars]"
-            .to_string()
-    })
+/// Says so if a program has refused the certificate of a stand-in. Without faults, a stand-in that got
+/// only handshakes shows that too.
+pub fn refusal(spec: &ClusterSpec, has_faults: bool) -> Option<String> {
+    if !is_needed(spec) {
+        return None;
+    }
+    let folder = PathBuf::from(layout::outside(layout::TRUST));
+    let is_unused =
+        fs::read_dir(folder.join(files::UNUSED)).is_ok_and(|mut marks| marks.next().is_some());
+    let what = if folder.join(files::DISTRUSTED).exists() {
+        "has refused the certificate of a stand-in, so it reads"
+    } else if is_unused && !has_faults {
+        "has left a stand-in after the handshake of TLS, so it needs HTTP/2 or reads"
+    } else {
+        return None;
+    };
+    Some(format!(
+        "a program {what} authorities of its own; let it read the file $SSL_CERT_FILE, or name the \
+         folder of its packages in a variable of [vars]"
+    ))
 }
 
 #[cfg(test)]

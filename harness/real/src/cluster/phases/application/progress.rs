@@ -130,6 +130,6 @@ impl Progress {
         if !tls::IS_BUILT_IN && servers.any(|server| server.protocol == Some(Protocol::Smtp)) {
             return Some(format!("Mail with STARTTLS or on port 465 fails: {}.", tls::HOW_TO_GET));
         }
-        trust::refusal(spec).map(|why| format!("Note that {why}."))
+        trust::refusal(spec, false).map(|why| format!("Note that {why}."))
     }
 }

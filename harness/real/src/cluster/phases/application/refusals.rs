@@ -101,7 +101,7 @@ fn note(sent: &mut Sent, delivery: Delivery, now_ns: u64, was_ample: bool) {
 /// Fails if a program has refused the certificate of a stand-in. Its calls would be missing from
 /// every run, so no comparison could show that.
 pub fn check_trust(progress: &Progress) -> Result<()> {
-    match trust::refusal(&progress.run.spec) {
+    match trust::refusal(&progress.run.spec, !progress.plan.is_reference) {
         Some(why) => Err(Error::Setup(why)),
         None => Ok(()),
     }
