@@ -28,7 +28,8 @@ fn a_route_keeps_what_it_does_not_set() {
 fn mistakes_are_shown_in_their_line() {
     for (lines, expected) in [
         ("a = { use = 'http', hosts = ['https://api.example.com'] }", "is no domain name"),
-        ("a = { use = 'smtp', hosts = ['db'] }", "is no domain name"),
+        ("a = { use = 'http', hosts = ['payments'] }", "is no domain name"),
+        ("a = { use = 'smtp', hosts = ['a'] }", "is no domain name"),
         ("a = { use = 'kafka', hosts = ['a b'] }", "is not a host name"),
         ("a = { use = 'smtp', status = 500 }", "does not apply to the recipe `smtp`"),
         ("a = { use = 'http', routes = { charges = {} } }", "can match no call"),

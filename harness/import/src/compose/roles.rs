@@ -113,8 +113,7 @@ fn role(name: &str, service: &Service, project: &Project, out: &Path) -> Result<
     role.ignored = ignored(service, &role);
     let is_usable = |host: &String| {
         let is_name = host.chars().all(|next| next.is_ascii_alphanumeric() || "-_.".contains(next));
-        // The certificate of a stand-in can have only names with a domain.
-        is_name && host != "localhost" && (kind != Kind::MailCatcher || host.contains('.'))
+        is_name && host != "localhost"
     };
     let (usable, others): (BTreeSet<String>, _) = role.hosts.into_iter().partition(is_usable);
     role.hosts = usable;

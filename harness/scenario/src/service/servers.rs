@@ -134,7 +134,7 @@ fn server(entry: &Entry, reader: &Reader, folder: &Path) -> Option<NamedServer> 
             .map(Into::into),
         not_pending: table.not_pending.clone(),
         stand_in: match recipe.protocol {
-            Some(protocol) if protocol.is_stand_in() => stand_ins::read(entry, &table),
+            Some(protocol) if protocol.is_stand_in() => stand_ins::read(entry, &table, protocol),
             _ => StandIn::default(),
         },
     };

@@ -2,7 +2,7 @@
 
 use super::entries::{Entry, is_header_name};
 use crate::application_sections::{Body, ServerTable};
-use aftermath_core::servers::{Route, StandIn};
+use aftermath_core::servers::{Protocol, Route, StandIn};
 use aftermath_tables::diagnostic::{Problem, suggest};
 use serde_json::Value;
 use std::net::Ipv4Addr;
@@ -15,12 +15,12 @@ const IDEMPOTENCY_HEADERS: &[(&str, &str)] = &[("api.stripe.com", "Idempotency-K
 const ROUTE_EXAMPLE: &str =
     r#"routes."POST /v1/refunds" = { status = 201, reply = { id = "re_{call}" } }"#;
 
-pub fn read(entry: &Entry, table: &ServerTable) -> StandIn {
+pub fn read(entry: &Entry, table: &ServerTable, protocol: Protocol) -> StandIn {
     if let Some(name) = table.idempotency_header.as_ref().filter(|name| !is_header_name(name)) {
         let problem = Problem::new(format!("`{name}` is not the name of a header"));
         entry.error("idempotency_header", problem.help("write for example \"Idempotency-Key\""));
     }
-    let hosts = hosts(entry, table);
+    let hosts = hosts(entry, table, protocol);
     let of_provider =
         IDEMPOTENCY_HEADERS.iter().find(|(host, _)| hosts.iter().any(|it| it == host));
     let default_header = of_provider.map(|(_, header)| header.to_string());
@@ -92,12 +92,14 @@ fn route(written: &str, keys: &Value, usual: Route) -> Result<Route, Problem> {
     Ok(route)
 }
 
-fn hosts(entry: &Entry, table: &ServerTable) -> Vec<String> {
+fn hosts(entry: &Entry, table: &ServerTable, protocol: Protocol) -> Vec<String> {
     let mut hosts = Vec::new();
     for (index, written) in table.hosts.iter().enumerate() {
         let host = written.to_ascii_lowercase();
         let key = format!("hosts.{index}");
-        if !is_domain_name(&host) {
+        // A mail catcher in a Compose file has a plain name.
+        let is_alias = protocol == Protocol::Smtp && is_free_plain_name(entry, &host);
+        if !is_domain_name(&host) && !is_alias {
             let help = "write a whole name with a dot, such as \"api.stripe.com\", without a scheme, \
                         a port or `*`";
             entry.error(&key, Problem::new(format!("`{written}` is no domain name")).help(help));
@@ -117,6 +119,16 @@ fn is_domain_name(host: &str) -> bool {
             && label.trim_matches('-') == label
     };
     host.contains('.') && host.split('.').all(is_label) && host.parse::<Ipv4Addr>().is_err()
+}
+
+/// Whether a name has no dot, and is that of no role.
+fn is_free_plain_name(entry: &Entry, host: &str) -> bool {
+    let mut nodes = entry.settings.get("nodes").and_then(Value::as_array).into_iter().flatten();
+    let is_role = entry.settings.get("servers").is_some_and(|servers| servers.get(host).is_some())
+        || nodes.any(|node| node["role"] == host);
+    let is_plain =
+        host.chars().all(|letter| letter.is_ascii_alphanumeric() || "-_".contains(letter));
+    is_plain && !is_role && !["", "localhost"].contains(&host)
 }
 
 /// The server before this one that lists a host.

@@ -50,6 +50,7 @@ fn each_service_becomes_a_role_with_its_names_its_order_and_its_volumes() {
     assert_eq!(role(&spec, "worker").count, 2);
     assert!(role(&spec, "db-backup").server.is_none());
     assert!(role(&spec, "mail").image.is_none());
+    assert_eq!(role(&spec, "mail").server.as_ref().unwrap().stand_in.hosts, ["shop_mail"]);
     // A shared volume would take no disk fault.
     assert_eq!(volumes(role(&spec, "db")), ["/var/lib/postgresql/data"]);
 }
@@ -99,7 +100,7 @@ fn each_ignored_key_is_listed() {
 fn a_file_that_cannot_be_translated_gets_an_error_with_the_service_and_the_cause() {
     let scratch = Scratch::new("compose-errors");
     for (old, new, error) in [
-        ("\"image\": \"axllent/mailpit\"", "", "`mail` has neither `image` nor `build`"),
+        (", \"image\": \"axllent/mailpit\"", "", "`mail` has neither `image` nor `build`"),
         (
             "\"cap_add\"",
             "\"network_mode\": \"host\", \"cap_add\"",
