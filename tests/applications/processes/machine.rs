@@ -101,6 +101,7 @@ fn a_folder_that_only_root_can_enter_is_named() {
     for (args, count) in [(SWEEP, 3), (LIST, 2)] {
         let ran = behind(&project, &["sh", "-ec", script, script], args).exits(2);
         ran.complains("The nodes cannot read the scenario's folder").complains("/home is closed");
-        assert_eq!(ran.stderr.matches("chmod o+rX").count(), count, "{}", ran.stderr);
+        assert_eq!(ran.stderr.matches("chmod o+x ").count(), 1, "{}", ran.stderr);
+        assert_eq!(ran.stderr.matches("chmod o+rX").count(), count - 1, "{}", ran.stderr);
     }
 }

@@ -8,10 +8,12 @@ use super::lack::Lack;
 use crate::os::spawn::subprocess;
 use crate::os::user;
 use aftermath_core::cluster::ClusterSpec;
+use aftermath_core::image::VolumeSource;
 use nix::sched::CloneFlags;
 use nix::unistd::{AccessFlags, access, getegid, geteuid, getgroups};
 use std::collections::BTreeSet;
 use std::ffi::OsString;
+use std::fs::Metadata;
 use std::io;
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
@@ -30,10 +32,18 @@ pub fn lack_of_scenario(spec: &ClusterSpec) -> Option<Lack> {
     // As JSON, it has every script and variable in one text.
     let text = serde_json::to_string(spec).ok()?.replace("${HERE}", "$HERE");
     let needs_files = spec.needs.keys().any(|name| name.contains('/') && !name.starts_with('/'));
-    if !text.contains("$HERE") && !needs_files && !spec.folder.join(".tools").exists() {
+    let volumes =
+        spec.roles.iter().filter_map(|role| role.image.as_ref()).flat_map(|it| &it.volumes);
+    let mut files = named_files(&text);
+    files.extend(volumes.filter_map(|volume| match &volume.source {
+        VolumeSource::Bind(source) => Some(source.as_str()),
+        VolumeSource::Own | VolumeSource::Shared(_) => None,
+    }));
+    let uses_folder = text.contains("$HERE") || needs_files || spec.folder.join(".tools").exists();
+    if files.is_empty() && !uses_folder {
         return None;
     }
-    lack(&spec.folder, &named_files(&text))
+    lack(&spec.folder, &files)
 }
 
 /// The paths that follow `$HERE/` in a text.
@@ -59,7 +69,14 @@ pub fn lack(folder: &Path, files: &[&str]) -> Option<Lack> {
     let mut remedies = vec![AS_OWNER.to_string()];
     for path in &paths {
         let quoted = path.display().to_string().replace('\'', r"'\''");
-        remedies.push(format!("  chmod o+rX '{quoted}'"));
+        let class = if path.metadata().is_ok_and(|it| is_in_group_of(&it)) { 'g' } else { 'o' };
+        // A folder on the way need not be listed.
+        let rights = if path.is_dir() && folder.parent().is_some_and(|it| it.starts_with(path)) {
+            "x"
+        } else {
+            "rX"
+        };
+        remedies.push(format!("  chmod {class}+{rights} '{quoted}'"));
     }
     Some(Lack { what, remedies })
 }
@@ -69,13 +86,16 @@ fn looks_closed(path: &Path) -> bool {
     if metadata.uid() == geteuid().as_raw() {
         return false;
     }
-    let mut groups = getgroups().unwrap_or_default();
-    groups.push(getegid());
-    let is_member = groups.iter().any(|group| group.as_raw() == metadata.gid());
-    let rights = if is_member { metadata.mode() >> 3 } else { metadata.mode() };
+    let rights = if is_in_group_of(&metadata) { metadata.mode() >> 3 } else { metadata.mode() };
     // A program can be run without being read.
     let any_of = if metadata.is_dir() { SEARCH } else { READ | SEARCH };
     rights & any_of == 0
+}
+
+fn is_in_group_of(file: &Metadata) -> bool {
+    let mut groups = getgroups().unwrap_or_default();
+    groups.push(getegid());
+    groups.iter().any(|group| group.as_raw() == file.gid())
 }
 
 /// Where there are no user namespaces, this is false, and the mode decides alone.

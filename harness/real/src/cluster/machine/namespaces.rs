@@ -61,7 +61,7 @@ fn explain(why: &str, settings: &Settings) -> Lack {
         remedies.push(CLONE_SWITCH.to_string());
     }
     // A call that has reached the limit has passed any filter.
-    let may_be_filtered = !is_at_limit && (settings.is_container || settings.has_seccomp_filter);
+    let may_be_filtered = !is_at_limit && (settings.is_confined || settings.has_seccomp_filter);
     if may_be_filtered || settings.has_covered_proc {
         remedies.push(CONTAINER.to_string());
     }
@@ -83,10 +83,10 @@ mod tests {
     #[test]
     fn each_cause_gets_its_own_remedy_and_no_other() {
         let ubuntu = || Settings { apparmor_restricts_namespaces: true, ..Settings::default() };
-        let container = || Settings { is_container: true, ..Settings::default() };
+        let container = || Settings { is_confined: true, ..Settings::default() };
         assert_eq!(remedies(Errno::EPERM, ubuntu()), [APPARMOR]);
         assert_eq!(remedies(Errno::EPERM, container()), [CONTAINER]);
-        let both = Settings { is_container: true, ..ubuntu() };
+        let both = Settings { is_confined: true, ..ubuntu() };
         assert_eq!(remedies(Errno::EPERM, both), [APPARMOR, CONTAINER]);
         assert_eq!(remedies(Errno::ENOSPC, container()), [LIMIT_REACHED]);
         assert_eq!(remedies(Errno::EINVAL, Settings::default()), [ELSEWHERE]);

@@ -1,7 +1,6 @@
 //! What this machine says about its restrictions. These facts choose a remedy, and never fail a check.
 
 use std::fs;
-use std::path::Path;
 
 /// The limits on the kinds of namespace that a run creates.
 const LIMITS: [&str; 6] = [
@@ -15,7 +14,8 @@ const LIMITS: [&str; 6] = [
 
 #[derive(Default)]
 pub struct Settings {
-    pub is_container: bool,
+    /// Whether a profile of AppArmor confines this process, as that of Docker does.
+    pub is_confined: bool,
     pub has_seccomp_filter: bool,
     /// Whether files of /proc are mounted over. A sandbox may then mount no /proc of its own.
     pub has_covered_proc: bool,
@@ -39,7 +39,7 @@ impl Settings {
             value.is_some_and(|value| value.trim() != "0")
         };
         Settings {
-            is_container: is_container(),
+            is_confined: text_of("/proc/self/attr/current").trim_end().ends_with("(enforce)"),
             has_seccomp_filter: is_set("Seccomp:"),
             has_covered_proc: has_covered_proc(),
             apparmor_restricts_namespaces: sysctl("kernel.apparmor_restrict_unprivileged_userns")
@@ -51,14 +51,6 @@ impl Settings {
             kernel: kernel(),
         }
     }
-}
-
-/// Docker, Podman, systemd-nspawn and Kubernetes each leave one of these marks.
-fn is_container() -> bool {
-    let files = ["/.dockerenv", "/run/.containerenv"];
-    let variables = ["container", "KUBERNETES_SERVICE_HOST"];
-    files.iter().any(|file| Path::new(file).exists())
-        || variables.iter().any(|name| std::env::var_os(name).is_some())
 }
 
 fn has_covered_proc() -> bool {
