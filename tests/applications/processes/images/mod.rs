@@ -191,7 +191,7 @@ fn a_power_loss_proves_nothing_about_data_outside_the_volumes() {
     project.edit("app.toml", "data/out.txt", "$RUN/shared/out.txt");
     let text = text_of(&project.folder.at("app.toml"));
     // The doubt names the first of the changed files.
-    for copy in ["/orders.log", "/conf/copy", "/etc/single", ""] {
+    for copy in ["/orders.log", "/tmp/queue", "/conf/copy", "/etc/single", ""] {
         let named = if copy.is_empty() { "/shared/" } else { copy };
         let vars = format!("OUT = '/shared/out.txt', COPY = '{copy}'");
         project.folder.write("app.toml", text.replace("ACK_FIRST = \"\"", &vars));

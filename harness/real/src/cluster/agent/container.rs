@@ -29,13 +29,9 @@ pub fn enter(node: &str, image: &Unpacked) -> io::Result<()> {
     mount_overlay(layout::inside(&layout::image(&image.digest)).as_ref(), &layer, root)?;
 
     write_settings(node, root)?;
+    fs::create_dir_all(tree::locate(root, "/tmp")?)?;
 
     let mut mounts: Vec<(PathBuf, &str)> = Vec::new();
-    // A node's /tmp is emptied by a power loss. An image that has files there keeps its own.
-    if !fs::read_dir(tree::locate(root, "/tmp")?).is_ok_and(|mut entries| entries.next().is_some())
-    {
-        mounts.push(("/tmp".into(), "/tmp"));
-    }
     for volume in &image.volumes {
         let source = match &volume.source {
             VolumeSource::Own => own_volume(node, &image.digest, &volume.target)?,

@@ -13,6 +13,8 @@ use std::path::{Path, PathBuf};
 const SCRATCH_NAMES: [&str; 3] = [".cache", "__pycache__", "telemetry_id"];
 const SCRATCH_ENDINGS: [&str; 3] = ["lock", "pid", "pyc"];
 
+const JAVA_COUNTERS: &str = "/tmp/hsperfdata_";
+
 /// What counts as data in a place.
 struct Rule {
     scratch_folders: &'static [&'static str],
@@ -102,6 +104,7 @@ impl Written {
 impl Rule {
     fn is_scratch(&self, path: &Path) -> bool {
         self.scratch_folders.iter().any(|folder| path.starts_with(folder))
+            || path.to_string_lossy().starts_with(JAVA_COUNTERS)
             || path.iter().any(|part| SCRATCH_NAMES.iter().any(|name| part == *name))
             || path.extension().is_some_and(|end| SCRATCH_ENDINGS.iter().any(|it| end == *it))
     }

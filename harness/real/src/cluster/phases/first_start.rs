@@ -63,9 +63,9 @@ pub fn start_and_stop(run: &Run, has_programs: bool) -> Result<()> {
     let mut mounts = images.iter().zip(&mounted);
     let has_changed_mount = mounts
         .any(|(image, before)| Written::anywhere_in_bind_mounts(image).since(before).is_some());
-    // Under Compose, what a task writes over its image is lost too.
-    let mut lasting = programs.iter().chain(&databases).filter(|node| !node.role.is_once);
-    let has_changed_image = lasting.any(|node| !Written::over_image(node.name()).is_empty());
+    // What a program writes over its image is also lost by `docker compose down`.
+    let has_changed_image =
+        databases.iter().any(|node| !Written::over_image(node.name()).is_empty());
     if may_have_called || has_changed_mount || has_changed_image {
         return incomplete();
     }

@@ -1,6 +1,6 @@
 //! The cache of what nodes from images do at their first start, such as a database's initialisation
 //! and the migrations. A run of its own starts those nodes and stops them again, as `docker compose
-//! up` and `stop` would. All later runs start from a copy of their disks and shared volumes.
+//! up` and `down` would. All later runs start from a copy of their disks and shared volumes.
 //!
 //! An entry is named after a hash of this build, of the images' digests, of the roles with their
 //! scripts and variables, and of the size and dates of each file in their bind mounts. So none is ever stale.
