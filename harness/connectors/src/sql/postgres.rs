@@ -7,6 +7,7 @@ use super::holdings::{Dialect, holdings};
 use super::stores::stores;
 use super::{Database, Table, postgres_dump, postgres_login, postgres_wire};
 use crate::connector::{Connector, Context, SendError, Skips, cannot_show, cannot_take};
+use crate::pattern;
 use crate::session::Session;
 use aftermath_core::application::{Destination, Message, Row, Source, Store};
 use aftermath_core::servers::{Holdings, Server};
@@ -40,6 +41,9 @@ const OTHER_DATABASES: &str = "
     where datallowconn and not datistemplate and datname <> current_database()
         and has_database_privilege(oid, 'connect')
     order by datname";
+
+/// A client that has lost power keeps its locks until TCP notices, by default after two hours.
+const LOCK_WAITS: &str = "select count(*) from pg_locks where not granted";
 
 const CONNECT: &str = "\\connect ";
 
@@ -140,6 +144,13 @@ impl Connector for Postgres {
             return holdings(self.in_database(database), &DIALECT, Some(query), &not_pending);
         }
         let mut all = holdings(self, &DIALECT, None, &not_pending)?;
+        if !pattern::matches_any(&not_pending, "pg_locks") {
+            let counts = self.records(LOCK_WAITS)?;
+            let waiting = counts.first().and_then(|[count]| count.parse().ok()).unwrap_or(0);
+            if waiting > 0 {
+                all.backlog.insert("queries waiting in `pg_locks`".to_string(), waiting);
+            }
+        }
         for name in self.other_databases()? {
             let other = holdings(self.in_database(Some(&name)), &DIALECT, None, &not_pending)?;
             let with_place = |(what, count)| (format!("{what} in the database `{name}`"), count);

@@ -17,7 +17,22 @@ fn postgres() {
     assert_has(running.set_up("select 1;\n\nselec 2").unwrap_err(), "on line 3");
     check_saved_schemas(&running);
     check_other_databases(&running);
+    check_lock_waits(&running);
     check_passwords(&mut running);
+}
+
+fn check_lock_waits(running: &Running) {
+    let waiting = || phrases(&running.connect(|_| {}).holdings(&[]).unwrap().backlog);
+    let mut holder = running.connect(|_| {});
+    select(&mut *holder, "select 1 as held from pg_advisory_lock(7)");
+    assert!(waiting().is_empty());
+    std::thread::scope(|scope| {
+        let waiter = scope.spawn(|| running.set_up("select pg_advisory_lock(7)"));
+        while waiting() != ["1 queries waiting in `pg_locks`"] {
+            assert!(!waiter.is_finished(), "the waiting query was never counted");
+        }
+        drop(holder);
+    });
 }
 
 fn check_other_databases(running: &Running) {
