@@ -243,6 +243,12 @@ impl Secrets {
     }
 
     fn add_named(&mut self, name: &str, value: &str) {
+        // An account may be written as in `CREATE_SUPERUSER=name:password`.
+        if name.ends_with("SUPERUSER")
+            && let Some((_, password)) = value.split_once(':')
+        {
+            self.add(password);
+        }
         if is_secret(name, value) {
             self.add(value);
             // The credentials of "Bearer TOKEN" may be logged without the scheme.

@@ -13,6 +13,7 @@ queue = { use = "redis", settings = { requirepass = "hush-redis", maxmemory = "1
 DB_PASSWORD = "hush"
 STRIPE_API_KEY = "sk/hush\"1"
 UPSTREAM = "postgres://me:hush-url@db/app"
+CREATE_SUPERUSER = "ann:hush-account"
 PARTITION_KEY = "customer"
 
 [[nodes]]
