@@ -1,5 +1,5 @@
-//! Nodes from container images. `saved` makes the image of these tests, and `wide` has those that
-//! need the images of `tests/images/build`.
+//! Nodes from container images. `saved` makes the image of these tests, and `wide` has the slow ones,
+//! and those that need the images of `tests/images/build`.
 
 mod saved;
 mod wide;
@@ -199,33 +199,4 @@ fn a_power_loss_proves_nothing_about_data_outside_the_volumes() {
         assert!(ran.unwrapped().contains(&format!("writes to {named}")), "{}", ran.stdout);
     }
     assert!(!fs::exists(project.folder.at("conf/copy")).unwrap());
-}
-
-#[test]
-#[ignore = "gate"]
-fn a_finding_replays_from_its_archive_only_with_the_same_image() {
-    let project = project();
-    project.edit("app.toml", "ACK_FIRST = \"\"", "ACK_FIRST = 'yes'");
-    let sweep = ["sweep", "app.toml", "--faults", "process-crash", "--step", "truncate"];
-    with_own_docker(&project, &sweep).exits(1);
-    let broken = project.records().into_iter().find(|record| record.counts.lost > 0).unwrap();
-    let mut packing: Vec<&str> = broken.replay.split(' ').skip(1).collect();
-    packing.extend(["--archive", "lost.tar.gz"]);
-    let packed = with_own_docker(&project, &packing).exits(0);
-    assert!(packed.unwrapped().contains("conf/schema"), "{}{}", packed.stdout, packed.stderr);
-
-    let receiver = Project { folder: Scratch::new("images-receiver") };
-    let archive = project.folder.at("lost.tar.gz");
-    let replay = ["replay", &archive, "--trust"];
-    with_own_docker(&receiver, &replay).exits(2).complains("docker pull worker:1");
-    let original = saved::worker("amd64", "hello");
-    let manifest = text_of(&receiver.folder.at("aftermath-replay/unpacked-archive/finding.json"));
-    assert!(manifest.contains(&original.digest), "{manifest}");
-
-    receiver.folder.write("images.tar", saved::worker("amd64", "other").archive);
-    with_own_docker(&receiver, &replay).exits(2).complains("--use worker:1=worker:1");
-    with_own_docker(&receiver, &[&replay[..], &["--use", "worker:1=worker:1"]].concat()).exits(1);
-    receiver.folder.write("images.tar", original.archive);
-    let ran = with_own_docker(&receiver, &replay).exits(1);
-    assert!(ran.unwrapped().contains("with the sender's trace"), "{}", ran.stdout);
 }

@@ -1,6 +1,8 @@
-//! Sweeps of the images that `tests/images/build` has written to the folder `$AFTERMATH_IMAGES`.
+//! Sweeps of the images that `tests/images/build` has written to the folder `$AFTERMATH_IMAGES`, and
+//! the archive of a finding.
 
 use super::super::project::{Project, findings};
+use super::{saved, with_own_docker};
 use crate::support::{Scratch, text_of};
 use aftermath_record::record::Status;
 use std::collections::BTreeSet;
@@ -81,4 +83,33 @@ fn a_message_that_a_consumer_holds_at_a_rabbitmq_image_is_stuck_and_not_lost() {
     let ran = project.aftermath(&["run", "app.toml", "--seeds", "0..1"]);
     assert_eq!(project.records()[0].status, Status::Inconclusive);
     assert!(ran.stdout.contains("acknowledged"), "{}", ran.stdout);
+}
+
+#[test]
+#[ignore = "wide"]
+fn a_finding_replays_from_its_archive_only_with_the_same_image() {
+    let project = super::project();
+    project.edit("app.toml", "ACK_FIRST = \"\"", "ACK_FIRST = 'yes'");
+    let sweep = ["sweep", "app.toml", "--faults", "process-crash", "--step", "truncate"];
+    with_own_docker(&project, &sweep).exits(1);
+    let broken = project.records().into_iter().find(|record| record.counts.lost > 0).unwrap();
+    let mut packing: Vec<&str> = broken.replay.split(' ').skip(1).collect();
+    packing.extend(["--archive", "lost.tar.gz"]);
+    let packed = with_own_docker(&project, &packing).exits(0);
+    assert!(packed.unwrapped().contains("conf/schema"), "{}{}", packed.stdout, packed.stderr);
+
+    let receiver = Project { folder: Scratch::new("images-receiver") };
+    let archive = project.folder.at("lost.tar.gz");
+    let replay = ["replay", &archive, "--trust"];
+    with_own_docker(&receiver, &replay).exits(2).complains("docker pull worker:1");
+    let original = saved::worker("amd64", "hello");
+    let manifest = text_of(&receiver.folder.at("aftermath-replay/unpacked-archive/finding.json"));
+    assert!(manifest.contains(&original.digest), "{manifest}");
+
+    receiver.folder.write("images.tar", saved::worker("amd64", "other").archive);
+    with_own_docker(&receiver, &replay).exits(2).complains("--use worker:1=worker:1");
+    with_own_docker(&receiver, &[&replay[..], &["--use", "worker:1=worker:1"]].concat()).exits(1);
+    receiver.folder.write("images.tar", original.archive);
+    let ran = with_own_docker(&receiver, &replay).exits(1);
+    assert!(ran.unwrapped().contains("with the sender's trace"), "{}", ran.stdout);
 }
