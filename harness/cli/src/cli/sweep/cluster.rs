@@ -180,7 +180,8 @@ impl<'a> ClusterSweeper<'a> {
     fn no_steps(&self, case: &str) -> String {
         let args = self.request.args;
         let why = if !args.steps.is_empty() {
-            "no step has such a name, or the chosen faults apply to none; see the steps without --step"
+            "no step has such a name, or the chosen faults apply to none; `--limit 1 --all` in place of \
+             --step shows the steps"
         } else if !args.roles.is_empty() || !args.faults.is_empty() {
             "the chosen faults apply to no step of the chosen nodes; change --faults or --role"
         } else {
