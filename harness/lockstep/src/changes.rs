@@ -7,7 +7,7 @@
 use crate::call::{Call, Outcome};
 use crate::file::Kind;
 use crate::thread::Wait;
-use libc::*;
+use aftermath_interpose::trace::arch::calls::*;
 use std::sync::Arc;
 
 /// What may have changed since the tracer last looked at it.

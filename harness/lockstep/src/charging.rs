@@ -14,8 +14,8 @@ use crate::processor::Processor;
 use crate::watchers::lock;
 use crate::world::World;
 use aftermath_core::computing::Charge;
+use aftermath_interpose::trace::arch::calls::*;
 use aftermath_interpose::trace::step::Tracee;
-use libc::*;
 
 /// A thread reads the clock without a stop again after so many readings with no work between them.
 const CLOCK_READS_MAX: u32 = 8;
@@ -49,7 +49,7 @@ impl World {
     /// Whether a thread that has just entered a call must first finish its work.
     pub fn starts_computing(&mut self, id: Tracee) -> bool {
         let process = self.threads[&id].process;
-        let number = self.threads[&id].registers.orig_rax as c_long;
+        let number = self.threads[&id].registers.number();
         let Some(host) = self.charged_host(id) else {
             // The clock of a process goes with it.
             if number == SYS_exit_group {

@@ -1,14 +1,13 @@
-//! `rdtsc` faults, so that the tracer can answer it. The counter runs at 1 GHz.
+//! A read of the processor's counter faults, so that the tracer can answer it. It runs at 1 GHz.
 //!
 //! If the thread blocks SIGSEGV at that moment, the kernel unblocks it and removes its handler. Go
 //! and Java need that handler, so it is put back at the next call.
 
 use crate::call::{Call, Outcome, Result, refuse};
 use crate::signals::{actions, bit};
-use crate::stops::SYSCALL_BYTES;
 use crate::thread::FaultHandler;
 use crate::world::World;
-use aftermath_interpose::trace::step::Tracee;
+use aftermath_interpose::trace::step::{COUNTER_READ, Tracee, answer_counter_read};
 use libc::{SIGSEGV, SYS_rt_sigaction};
 
 fn catches_faults(id: Tracee) -> bool {
@@ -16,25 +15,19 @@ fn catches_faults(id: Tracee) -> bool {
 }
 
 impl World {
-    /// Returns whether the thread has faulted at `rdtsc` or `rdtscp`, and answers that.
+    /// Returns whether the thread has faulted at a read of the counter, and answers that.
     pub fn read_counter(&mut self, id: Tracee) -> Result<bool> {
         let call = self.call_of(id);
         let ticks = self.time.shown(call.host, false) as u64;
         let is_lost = self.process(call.process).fault_handler.is_some_and(|it| it.is_lost);
-        let registers = &mut self.thread(id).registers;
-        match call.read_bytes(registers.rip, 3).as_deref() {
-            Ok([0x0f, 0x31, _]) => registers.rip += 2,
-            Ok([0x0f, 0x01, 0xf9]) => {
-                registers.rip += 3;
-                registers.rcx = 0;
+        if !answer_counter_read(id, &mut self.thread(id).registers, ticks) {
+            if !is_lost {
+                return Ok(false);
             }
-            _ if is_lost => {
-                return refuse("a SIGSEGV handler right after `rdtsc` with that signal blocked");
-            }
-            _ => return Ok(false),
+            return refuse(&format!(
+                "a SIGSEGV handler right after `{COUNTER_READ}` with that signal blocked"
+            ));
         }
-        registers.rax = ticks & 0xffff_ffff;
-        registers.rdx = ticks >> 32;
         if let Some(handler) = &mut self.process(call.process).fault_handler
             && !is_lost
             && !catches_faults(id)
@@ -81,8 +74,7 @@ impl World {
             &action,
         )?;
         let registers = &mut self.thread(id).registers;
-        registers.rip -= SYSCALL_BYTES;
-        registers.rax = registers.orig_rax;
+        registers.enter_again();
         id.set_registers(registers)?;
         Ok(true)
     }

@@ -10,12 +10,9 @@ use crate::procfs;
 use crate::thread::{Process, Thread};
 use crate::timers::ALARM;
 use crate::world::World;
+use aftermath_interpose::trace::arch::calls::*;
 use aftermath_interpose::trace::step::{self, Stop, Tracee};
-use libc::*;
 use std::{fs, io};
-
-/// The code segment of a 64-bit program.
-const LONG_MODE: u64 = 0x33;
 
 /// The `CLONE_` flags of a call that has created a thread or a process.
 ///
@@ -110,14 +107,18 @@ impl World {
             self.timers.remove(timer);
         }
         self.return_memory(id);
-        if self.thread(id).registers.cs != LONG_MODE {
+        if !self.thread(id).registers.is_64_bit_program() {
             return Err(Failure::Refused("is a 32-bit program, which cannot be traced".into()));
         }
         self.prepare_program(id).and_then(|()| self.settle()).map_err(Failure::untraceable)
     }
 
     pub fn prepare_program(&mut self, id: Tracee) -> io::Result<()> {
-        self.loader.prepare(id, [(); 2].map(|()| self.randomness.below(u64::MAX) as i64))
+        let random = [(); 2].map(|()| self.randomness.below(u64::MAX) as i64);
+        let mut registers = self.thread(id).registers;
+        self.loader.prepare(id, &mut registers, random)?;
+        self.thread(id).registers = registers;
+        Ok(())
     }
 
     fn return_memory(&mut self, child: Tracee) {

@@ -1,8 +1,8 @@
 //! The calls that go to the kernel without a stop, because they neither wait nor tell anything that
 //! differs between runs. All other calls are answered in `calls/`.
 
+use aftermath_interpose::trace::arch::calls::*;
 use aftermath_interpose::trace::step::Filter;
-use libc::*;
 
 /// An `open` with one of these changes a file, or how it becomes durable.
 const CHANGING: c_int = O_CREAT | O_TRUNC | O_DSYNC;

@@ -9,8 +9,8 @@ use crate::points::path_at;
 use crate::thread::Origin;
 use crate::world::World;
 use aftermath_core::finding::Access;
+use aftermath_interpose::trace::arch::calls::*;
 use aftermath_interpose::trace::step::{Filter, Tracee};
-use libc::*;
 
 /// The first process installs the filter, so this variable tells it that the run lists its files.
 pub const LISTS_FILES: &str = "AFTERMATH_LISTS_FILES";

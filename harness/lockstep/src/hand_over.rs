@@ -43,9 +43,9 @@ fn detach_stopped(id: Tracee, thread: &Thread) -> io::Result<()> {
     // The kernel must neither make the call that the thread has entered, nor restart it. To a
     // debugger, a thread that waits then looks like one whose call was just interrupted.
     let mut registers = thread.registers;
-    registers.orig_rax = u64::MAX;
+    registers.skip_call();
     if thread.is_blocked {
-        registers.rax = i64::from(-EINTR) as u64;
+        registers.set_result((-EINTR).into());
     }
     id.set_registers(&registers)?;
 

@@ -4,7 +4,8 @@
 //! Memory, files, pipes, processes and signals stay the kernel's. Clocks, timers, randomness,
 //! futexes, epoll, TCP and UDP are simulated. No call may block in the kernel: one that would is
 //! set aside, and tried again when its thread is woken. Waking a thread too often is harmless.
-//! The header of `calls/mod.rs` follows one call from its stop to its result.
+//! The header of `calls/mod.rs` follows one call from its stop to its result. What differs between
+//! processors is in [`aftermath_interpose::trace::arch`].
 //!
 //! | files | contents |
 //! |---|---|
@@ -12,7 +13,7 @@
 //! | `schedule`, `stops` | who runs next; running a thread to its next stop |
 //! | `changes`, `pace`, `pacing` | saving CPU time: between turns, and in loops that achieve nothing |
 //! | `activity` | telling the controller whether files may have changed |
-//! | `spins`, `place`, `memory`, `writes` | preempting a thread that makes no system call |
+//! | `spins`, `memory` | preempting a thread that makes no system call |
 //! | `family`, `signals`, `timers`, `time`, `counter` | births and deaths; signals; timers; clocks |
 //! | `reaping` | ending hosts so that their CPU time is counted |
 //! | `hand_over` | stopping a run for good, so that a debugger can attach |
@@ -25,8 +26,14 @@
 //! | `footprint` | which files the programs use |
 //! | `watchdog`, `stretch`, `cores` | the parts that live in real time |
 
-#![cfg(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
+#![cfg(all(
+    target_os = "linux",
+    target_arch = "x86_64",
+    target_env = "gnu"
+))]
 #![allow(non_upper_case_globals, reason = "libc's names of system calls")]
+// In a pattern, the name of a call that this processor lacks would match every call.
+#![deny(non_snake_case, unreachable_patterns)]
 
 mod accounts;
 mod activity;
@@ -48,7 +55,6 @@ mod metering;
 mod notes;
 mod pace;
 mod pacing;
-mod place;
 mod points;
 mod preemption;
 mod processor;
@@ -74,7 +80,6 @@ mod transactions;
 mod watchdog;
 mod watchers;
 mod world;
-mod writes;
 
 pub use accounts::Metering;
 pub use aftermath_interpose::trace::step::refused_calls;

@@ -1,21 +1,20 @@
 //! A hash of all memory that a loop can change, which shows whether it has an effect.
 //!
 //! A server may have hundreds of megabytes, and a spin touches a few words. So only those are read
-//! if [`crate::writes`] knows each instruction of the loop, and otherwise all memory is.
+//! if [`written_by`] knows each instruction of the loop, and otherwise all memory is.
 
-use crate::place::Place;
 use crate::procfs;
-use crate::writes::{INSTRUCTION_BYTES, WRITTEN_BYTES, Written, written_by};
 use aftermath_core::hash::TraceHash;
-use aftermath_interpose::trace::step::Tracee;
+use aftermath_interpose::trace::arch::layouts::page_bytes;
+use aftermath_interpose::trace::step::{
+    INSTRUCTION_BYTES, Place, Tracee, WRITTEN_BYTES, Written, written_by,
+};
 use std::collections::BTreeSet;
 use std::fs::File;
 use std::hash::Hasher;
 use std::io;
 use std::ops::Range;
 use std::os::unix::fs::FileExt;
-
-const PAGE_BYTES: u64 = 4096;
 
 /// How many entries of /proc/PID/pagemap are read at a time. Each has 8 bytes, for one page.
 const ENTRIES: u64 = 8192;
@@ -70,10 +69,10 @@ fn hash_all(thread: Tracee) -> io::Result<u64> {
         return Err(io::ErrorKind::NotFound.into());
     }
     let mut hash = TraceHash::default();
-    let mut bytes = [0; PAGE_BYTES as usize];
+    let mut bytes = vec![0; page_bytes() as usize];
     for pages in maps.lines().filter_map(writable_pages) {
         for page in used_pages(&pagemap, pages)? {
-            thread.read_bytes(page * PAGE_BYTES, &mut bytes)?;
+            thread.read_bytes(page * page_bytes(), &mut bytes)?;
             hash.write_u64(page);
             hash.write(&bytes);
         }
@@ -87,7 +86,7 @@ fn writable_pages(line: &str) -> Option<Range<u64>> {
     let (start, end) = columns.next()?.split_once('-')?;
     let start = u64::from_str_radix(start, 16).ok()?;
     let end = u64::from_str_radix(end, 16).ok()?;
-    columns.next()?.contains('w').then_some(start / PAGE_BYTES..end / PAGE_BYTES)
+    columns.next()?.contains('w').then_some(start / page_bytes()..end / page_bytes())
 }
 
 fn used_pages(pagemap: &File, pages: Range<u64>) -> io::Result<Vec<u64>> {

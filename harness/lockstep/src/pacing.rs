@@ -8,8 +8,8 @@ use crate::thread::Thread;
 use crate::time::Deadline;
 use crate::watchers::lock;
 use crate::world::World;
+use aftermath_interpose::trace::arch::calls::*;
 use aftermath_interpose::trace::step::Tracee;
-use libc::*;
 
 /// A poller's sleep ends at most this late.
 const OVERSLEEP_NS: i64 = MILLISECOND;
@@ -74,7 +74,7 @@ impl World {
 
 fn is_idle(thread: &Thread) -> bool {
     let waits_for_work = matches!(
-        thread.registers.orig_rax as c_long,
+        thread.registers.number(),
         SYS_futex | SYS_epoll_wait | SYS_epoll_pwait | SYS_epoll_pwait2
     );
     thread.is_blocked && waits_for_work

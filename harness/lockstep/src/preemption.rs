@@ -16,8 +16,8 @@ use crate::socket::Socket;
 use crate::thread::Process;
 use aftermath_core::seed::Draw;
 use aftermath_interpose::sockets::Address;
+use aftermath_interpose::trace::arch::calls::*;
 use aftermath_interpose::trace::step::Tracee;
-use libc::*;
 use std::collections::BTreeMap;
 use std::rc::Rc;
 

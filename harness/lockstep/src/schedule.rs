@@ -196,10 +196,9 @@ impl World {
         thread.is_blocked = false;
         let wait = std::mem::take(&mut thread.wait);
         if let Outcome::Unscheduled(result) | Outcome::Done(result) = outcome {
-            thread.registers.rax = result as u64;
+            thread.registers.set_result(result);
             if thread.is_at_entry {
-                // The kernel skips the call.
-                thread.registers.orig_rax = u64::MAX;
+                thread.registers.skip_call();
             }
         }
         if let Some(futex) = wait.futex {

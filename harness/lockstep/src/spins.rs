@@ -11,11 +11,10 @@
 
 use crate::call::{MICROSECOND, MILLISECOND, Outcome, Result};
 use crate::memory::Reach;
-use crate::place::Place;
 use crate::signals::{actions, bit};
 use crate::thread::{Spin, Stepped};
 use crate::world::World;
-use aftermath_interpose::trace::step::{Stop, Tracee};
+use aftermath_interpose::trace::step::{Place, Stop, Tracee, can_step};
 use libc::SIGTRAP;
 use std::collections::BTreeSet;
 
@@ -44,7 +43,7 @@ impl World {
     pub fn look_for_spin(&mut self, id: Tracee) -> Result<Stepped> {
         let round_max = self.thread(id).interruption.take().unwrap_or(0);
         // The kernel would restart an interrupted call with the first step.
-        if self.thread(id).registers.orig_rax != u64::MAX {
+        if self.thread(id).registers.number() != -1 {
             return Ok(Stepped::Free);
         }
         self.step_with(id, |stepper| stepper.find_spin(round_max))
@@ -191,22 +190,6 @@ impl Stepper<'_> {
     }
 }
 
-/// Whether the instruction at an address neither enters the kernel, where a loop could have effects
-/// that the tracer does not see, nor handles the flags, which show that the thread is stepped.
-fn can_step(id: Tracee, address: u64) -> bool {
-    let mut code = [0; 2];
-    if id.read_bytes(address, &mut code).is_err() {
-        return false;
-    }
-    // These are `syscall`, `sysenter`, `int3`, `int`, `int1`, `pushf`, `popf` and `iret`.
-    !matches!(
-        code,
-        [0x0f, 0x05 | 0x34]
-            | [0xcc | 0xcd | 0xf1 | 0x9c | 0x9d, _]
-            | [0x66 | 0x48, 0x9c | 0x9d | 0xcf]
-    )
-}
-
 /// Chooses the same place of a round wherever its recording began: the one from which the sequence
 /// of addresses is lowest. The other registers only break ties, because they may hold leftovers
 /// that differ between runs, such as an inode number.
@@ -225,7 +208,7 @@ mod tests {
 
     fn place(address: u64, stack: u64) -> Place {
         let mut place = Place { address, ..Place::default() };
-        place.general[Place::RSP] = stack;
+        place.general[Place::STACK_POINTER] = stack;
         place
     }
 

@@ -8,9 +8,6 @@ use aftermath_interpose::trace::Clock;
 use aftermath_interpose::trace::step::{self, Registers, Stop, Tracee};
 use libc::*;
 
-/// The length of the instruction `syscall`.
-pub const SYSCALL_BYTES: u64 = 2;
-
 /// Code may keep data this far below its stack pointer.
 const RED_ZONE: u64 = 128;
 
@@ -35,15 +32,13 @@ pub fn sends_signal(number: c_long) -> bool {
 impl World {
     pub fn call_of(&self, id: Tracee) -> Call {
         let thread = &self.threads[&id];
-        let Registers { orig_rax, rdi, rsi, rdx, r10, r8, r9, .. } = thread.registers;
         let process = thread.process;
-        let args = [rdi, rsi, rdx, r10, r8, r9];
         Call {
             thread: id,
             process,
             host: self.processes[&process].host,
-            number: orig_rax as c_long,
-            args,
+            number: thread.registers.number(),
+            args: thread.registers.args(),
         }
     }
 
@@ -66,7 +61,7 @@ impl World {
 
     /// Returns whether the thread has entered a call. If not, something else has ended its turn.
     pub fn run_to_call(&mut self, id: Tracee) -> Result<bool> {
-        let mut may_end_others = may_end_threads(self.thread(id).registers.orig_rax as c_long);
+        let mut may_end_others = may_end_threads(self.thread(id).registers.number());
         let mut signal = 0;
         let mut stepped = match self.thread(id).spin {
             Some(_) => self.step_unmetered(id, World::continue_spin)?,
@@ -88,8 +83,7 @@ impl World {
             let registers = self.take_registers(id)?;
             self.thread(id).is_at_entry = stop == Stop::Entered;
             match stop {
-                // Only `syscall` leaves its return address there.
-                Stop::Entered if registers.rcx == registers.rip => {
+                Stop::Entered if registers.is_64_bit_call() => {
                     if !self.postpone_if_interrupted(id)? && !self.restore_fault_handler(id)? {
                         return Ok(true);
                     }
@@ -132,7 +126,7 @@ impl World {
         let registers = id.registers()?;
         let thread = self.thread(id);
         let Some(read) = step::lent_time(&thread.registers, &registers) else {
-            return refuse("the GS register");
+            return refuse(step::LENDING_PLACE);
         };
         thread.registers = registers;
         self.time.now = self.time.now.max(read);
@@ -148,10 +142,8 @@ impl World {
             thread.interruption = None;
             return Ok(false);
         }
-        let registers = &mut thread.registers;
-        registers.rip -= SYSCALL_BYTES;
-        registers.rax = std::mem::replace(&mut registers.orig_rax, u64::MAX);
-        id.set_registers(registers)?;
+        thread.registers.enter_again();
+        id.set_registers(&thread.registers)?;
         Ok(true)
     }
 
@@ -194,23 +186,19 @@ impl World {
             // The thread enters its call again, and runs no signal handler on the way.
             let blocked = id.blocked_signals()?;
             id.block_signals(u64::MAX)?;
-            id.set_registers(&Registers {
-                rip: entry.rip - SYSCALL_BYTES,
-                rax: entry.orig_rax,
-                ..entry
-            })?;
+            let mut before_call = entry;
+            before_call.enter_again();
+            id.set_registers(&before_call)?;
             id.resume(0)?;
             self.expect(call, Stop::Entered)?;
             id.block_signals(blocked)?;
         }
         if !is_at_entry || call.number != own.number || call.args != own.args {
-            let [rdi, rsi, rdx, r10, r8, r9] = call.args;
-            let orig_rax = call.number as u64;
-            id.set_registers(&Registers { orig_rax, rdi, rsi, rdx, r10, r8, r9, ..entry })?;
+            id.set_registers(&entry.with_call(call.number, call.args))?;
         }
         id.finish_call()?;
         self.expect(call, Stop::Returned)?;
-        Ok(id.registers()?.rax as i64)
+        Ok(id.registers()?.result())
     }
 
     /// Works like [`World::run_in_kernel`], with the argument at `index` pointing to a copy of
@@ -221,7 +209,9 @@ impl World {
         index: usize,
         bytes: &[u8],
     ) -> Result<(i64, Vec<u8>)> {
-        let at = (self.thread(call.thread).registers.rsp - RED_ZONE - bytes.len() as u64) & !15;
+        let at =
+            (self.thread(call.thread).registers.stack_pointer() - RED_ZONE - bytes.len() as u64)
+                & !15;
         // Below the stack of a goroutine lies another.
         let saved = call.read_bytes(at, bytes.len()).or_else(|_| refuse("a full stack"))?;
         call.thread.write_bytes(at, bytes)?;

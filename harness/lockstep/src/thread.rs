@@ -194,7 +194,7 @@ pub struct Process {
 #[derive(Clone, Copy)]
 pub struct FaultHandler {
     pub action: [u8; 32],
-    /// Whether the kernel has removed it because of `rdtsc`.
+    /// Whether the kernel has removed it because of a read of the counter.
     pub is_lost: bool,
 }
 

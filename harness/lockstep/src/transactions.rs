@@ -18,7 +18,7 @@ use crate::locks::{Lock, ends_commit};
 use crate::points::path_of;
 use crate::stalls::{Reader, Transaction};
 use crate::world::World;
-use libc::*;
+use aftermath_interpose::trace::arch::calls::*;
 
 const STALLED: Outcome = Outcome::Blocked(OnSignal::KeepsWaiting);
 const BUSY: Outcome = Outcome::Done(-EAGAIN as i64);

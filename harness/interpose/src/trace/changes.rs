@@ -3,9 +3,9 @@
 
 #![allow(non_upper_case_globals)]
 
+use super::arch::calls::*;
 use super::syncs::{Description, Scope, SyncCall, descriptor};
 use super::tracee::{Call, Tracee};
-use libc::*;
 use std::ffi::OsStr;
 use std::io;
 use std::os::unix::ffi::OsStrExt;
@@ -142,9 +142,7 @@ fn read_path(tracee: Tracee, mut address: u64) -> io::Result<PathBuf> {
 pub(super) fn open_flags(tracee: Tracee, call: &Call) -> io::Result<c_int> {
     let flags = match call.number as c_long {
         SYS_openat2 => tracee.read::<1>(call.args[2])?[0] as c_int,
-        #[cfg(target_arch = "x86_64")]
         SYS_open => call.args[1] as c_int,
-        #[cfg(target_arch = "x86_64")]
         SYS_creat => O_CREAT | O_TRUNC,
         _ => call.args[2] as c_int,
     };

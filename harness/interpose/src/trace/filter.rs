@@ -1,9 +1,9 @@
 //! The seccomp filter that stops a traced thread at the calls of interest.
 
+use super::arch::calls::*;
 use super::vdso::OWN_CALL;
-use super::waits::{EPOLL_WAIT, FUTEX_COMMAND, FUTEX_LOCK_PI2, POLL, SELECT, TIME};
+use super::waits::{FUTEX_COMMAND, FUTEX_LOCK_PI2};
 use crate::bpf::{ARCH, ARGS, AUDIT_ARCH, NUMBER, answer, jump, load, rule};
-use libc::*;
 use std::io;
 
 /// What the tracer looks at. Each costs time, so ask only for what is needed.
@@ -40,9 +40,7 @@ fn sync_rules() -> Vec<Vec<sock_filter>> {
         stop(&[SYS_fsync, SYS_fdatasync, SYS_sync, SYS_syncfs, SYS_io_submit, SYS_openat2], &[]),
         stop(&[SYS_msync], &[has_flag(2, MS_SYNC)]),
         stop(&[SYS_openat], &[has_flag(2, O_DSYNC | O_TRUNC)]),
-        #[cfg(target_arch = "x86_64")]
         stop(&[SYS_open], &[has_flag(1, O_DSYNC | O_TRUNC)]),
-        #[cfg(target_arch = "x86_64")]
         stop(&[SYS_creat], &[]),
         stop(&[SYS_truncate, SYS_ftruncate], &[]),
         // A filter cannot see whether a descriptor has `O_DSYNC`, so every write must stop.
@@ -53,7 +51,7 @@ fn sync_rules() -> Vec<Vec<sock_filter>> {
 fn clock_rules(waits: bool) -> Vec<Vec<sock_filter>> {
     let mut rules = vec![
         stop(&[SYS_clock_gettime], &[unless(5, BPF_JEQ, OWN_CALL)]),
-        stop(&[SYS_gettimeofday, TIME, SYS_timerfd_settime, SYS_timer_settime], &[]),
+        stop(&[SYS_gettimeofday, SYS_time, SYS_timerfd_settime, SYS_timer_settime], &[]),
         stop(&[SYS_mq_timedsend, SYS_mq_timedreceive], &[is_set(4)]),
     ];
     if !waits {
@@ -68,11 +66,11 @@ fn clock_rules(waits: bool) -> Vec<Vec<sock_filter>> {
     rules.extend([
         stop(&[SYS_futex], &[is_timed_futex(), is_set(3)]),
         stop(&[SYS_clock_nanosleep, SYS_nanosleep, SYS_setitimer], &[]),
-        stop(&[EPOLL_WAIT, SYS_epoll_pwait], &has_millis(3)),
-        stop(&[POLL], &has_millis(2)),
+        stop(&[SYS_epoll_wait, SYS_epoll_pwait], &has_millis(3)),
+        stop(&[SYS_poll], &has_millis(2)),
         stop(&[SYS_ppoll, SYS_rt_sigtimedwait], &[is_set(2)]),
         stop(&[SYS_epoll_pwait2, SYS_semtimedop], &[is_set(3)]),
-        stop(&[SELECT, SYS_pselect6], &[is_set(4)]),
+        stop(&[SYS_select, SYS_pselect6], &[is_set(4)]),
     ]);
     rules
 }

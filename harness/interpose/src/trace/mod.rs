@@ -4,6 +4,7 @@
 //!
 //! | file | contents |
 //! |---|---|
+//! | `arch/` | what differs between processors |
 //! | `filter` | which calls stop |
 //! | `threads` | the tracer's loop |
 //! | `tracee` | the registers and the memory of a stopped thread |
@@ -15,6 +16,7 @@
 
 #![allow(clippy::disallowed_types, clippy::disallowed_methods, reason = "it runs in real time")]
 
+pub mod arch;
 mod changes;
 mod clock;
 mod filter;

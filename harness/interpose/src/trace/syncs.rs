@@ -2,8 +2,9 @@
 
 #![allow(non_upper_case_globals)]
 
+use super::arch::calls::*;
+use super::arch::layouts::page_bytes;
 use super::tracee::{Call, Tracee};
-use libc::*;
 use std::ffi::OsStr;
 use std::io;
 use std::ops::Range;
@@ -110,11 +111,12 @@ pub(super) fn enter(tracee: Tracee, call: &Call) -> io::Result<Entered> {
         SYS_fdatasync => vec![whole_file(first(), Scope::Data)],
         SYS_syncfs => vec![SyncCall::FileSystem(first())],
         SYS_sync => vec![SyncCall::Everything],
-        SYS_msync => mapped(tracee, call.args[0]..call.args[0].saturating_add(call.args[1]))?,
+        SYS_msync => {
+            let length = call.args[1].checked_next_multiple_of(page_bytes()).unwrap_or(u64::MAX);
+            mapped(tracee, call.args[0]..call.args[0].saturating_add(length))?
+        }
         SYS_io_submit => submitted(tracee, call.args[2], call.args[1].min(SUBMITTED_MAX))?,
-        SYS_openat | SYS_openat2 => return Ok(Entered::Opens),
-        #[cfg(target_arch = "x86_64")]
-        SYS_open | SYS_creat => return Ok(Entered::Opens),
+        SYS_open | SYS_creat | SYS_openat | SYS_openat2 => return Ok(Entered::Opens),
         _ => return Ok(Entered::Other),
     };
     Ok(Entered::Syncs(syncs))

@@ -58,17 +58,24 @@ impl Tracee {
         if result < 0 { Err(io::Error::last_os_error()) } else { Ok(call) }
     }
 
-    pub fn set_argument(self, argument: usize, value: u64) -> io::Result<()> {
-        self.request(PTRACE_POKEUSER, ARGUMENT_REGISTERS[argument], value as usize)
+    fn set_register(self, offset: usize, value: usize) -> io::Result<()> {
+        if !super::REWRITES {
+            return Err(io::Error::other("calls can be changed in real time only on x86_64"));
+        }
+        self.request(PTRACE_POKEUSER, offset, value)
     }
 
-    pub fn set_result(self, result: i64) -> io::Result<()> {
-        self.request(PTRACE_POKEUSER, RESULT_REGISTER, result as usize)
+    pub(super) fn set_argument(self, argument: usize, value: u64) -> io::Result<()> {
+        self.set_register(ARGUMENT_REGISTERS[argument], value as usize)
+    }
+
+    pub(super) fn set_result(self, result: i64) -> io::Result<()> {
+        self.set_register(RESULT_REGISTER, result as usize)
     }
 
     /// Lets the call fail without being made.
-    pub fn fail(self, error: c_int) -> io::Result<()> {
-        self.request(PTRACE_POKEUSER, NUMBER_REGISTER, usize::MAX)?;
+    pub(super) fn fail(self, error: c_int) -> io::Result<()> {
+        self.set_register(NUMBER_REGISTER, usize::MAX)?;
         self.set_result((-error).into())
     }
 

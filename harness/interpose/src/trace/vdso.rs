@@ -184,7 +184,8 @@ fn rewrite(image: &mut [u8], code: &[u8; CODE_BYTES], hidden: &[&str]) -> Option
     let first = number(elf, symbols + 24, 8)?;
     for symbol in (first..first + number(elf, symbols + 32, 8)?).step_by(24) {
         let name = elf.get(names + number(elf, symbol, 4)?..)?.split(|byte| *byte == 0).next()?;
-        let name = name.strip_prefix(b"__vdso_").unwrap_or(name);
+        let name =
+            name.strip_prefix(b"__vdso_").or(name.strip_prefix(b"__kernel_")).unwrap_or(name);
         if hidden.iter().any(|hidden| hidden.as_bytes() == name) {
             image[symbol..symbol + 4].fill(0);
         }

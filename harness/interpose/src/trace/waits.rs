@@ -4,16 +4,10 @@
 
 #![allow(non_upper_case_globals)]
 
+use super::arch::calls::*;
 use super::clock::{Clock, SECOND, now};
 use super::tracee::{Call, Tracee};
-use libc::*;
 use std::io;
-
-// Calls of x86_64, which is the only architecture with clocks.
-pub(super) const POLL: c_long = 7;
-pub(super) const SELECT: c_long = 23;
-pub(super) const TIME: c_long = 201;
-pub(super) const EPOLL_WAIT: c_long = 232;
 
 pub(super) const FUTEX_COMMAND: u32 = 0x7f;
 pub(super) const FUTEX_LOCK_PI2: c_int = 13;
@@ -66,9 +60,9 @@ fn timeout(call: &Call) -> Option<(usize, Timeout)> {
         SYS_ppoll | SYS_rt_sigtimedwait => (2, span),
         SYS_epoll_pwait2 | SYS_semtimedop => (3, span),
         SYS_pselect6 => (4, span),
-        SELECT => (4, Timeout::Span { unit: MICRO }),
-        POLL => (2, Timeout::Millis),
-        EPOLL_WAIT | SYS_epoll_pwait => (3, Timeout::Millis),
+        SYS_select => (4, Timeout::Span { unit: MICRO }),
+        SYS_poll => (2, Timeout::Millis),
+        SYS_epoll_wait | SYS_epoll_pwait => (3, Timeout::Millis),
         SYS_timerfd_settime | SYS_timer_settime => (2, Timeout::Timer { unit: NANO, is_absolute }),
         SYS_setitimer if call.args[0] == 0 => {
             (1, Timeout::Timer { unit: MICRO, is_absolute: false })
@@ -151,13 +145,13 @@ pub(super) fn leave(tracee: Tracee, call: &Call, result: i64, clock: Clock) -> i
         SYS_gettimeofday if result == 0 => {
             rewrite(args[0], args[0], MICRO, &|ns| ns + clock.ahead(true))
         }
-        TIME if result >= 0 => {
+        SYS_time if result >= 0 => {
             let seconds = (now(CLOCK_REALTIME) + clock.ahead(true)) / SECOND;
             tracee.set_result(seconds)?;
             if args[0] == 0 { Ok(()) } else { tracee.write(args[0], &[seconds]) }
         }
         // These return the time that is left.
-        SELECT => rewrite(copy, args[4], MICRO, left),
+        SYS_select => rewrite(copy, args[4], MICRO, left),
         SYS_pselect6 => rewrite(copy, args[4], NANO, left),
         SYS_ppoll => rewrite(copy, args[2], NANO, left),
         SYS_nanosleep if result == RESTART_BLOCK => rewrite(args[1], args[1], NANO, left),

@@ -9,8 +9,9 @@ use crate::call::{
 use crate::file::Inode;
 use crate::time::{START_NS, real_date};
 use crate::world::World;
+use aftermath_interpose::trace::arch::calls::*;
+use aftermath_interpose::trace::arch::layouts;
 use aftermath_interpose::trace::step::EPOCH_NS;
-use libc::*;
 
 /// The kernel's stamps lag behind the clock by less than this.
 const STAMP_LAG_NS: i64 = 20 * MILLISECOND;
@@ -18,9 +19,8 @@ const STAMP_LAG_NS: i64 = 20 * MILLISECOND;
 /// The virtual date at which every run starts.
 const START_DATE: i64 = EPOCH_NS + START_NS;
 
-/// The 64-bit words of a `struct stat`, or the first ones of a `struct statx`. A date takes two
-/// words: seconds and ns.
-type StatWords = [i64; 18];
+/// Structs are read as words of this size. A date takes two: seconds and ns.
+const WORD: usize = size_of::<i64>();
 
 impl World {
     /// Lets the kernel describe a file, and replaces its three dates with the virtual one.
@@ -33,12 +33,12 @@ impl World {
     /// ```
     pub(super) fn sys_stat(&mut self, call: &Call) -> Result {
         // The positions of the fields of `struct stat`, in words.
-        const DEV: usize = 0;
-        const INO: usize = 1;
-        const MODE: usize = 3;
-        const ATIME: usize = 9;
-        const MTIME: usize = 11;
-        const CTIME: usize = 13;
+        const DEV: usize = layouts::stat::DEVICE / WORD;
+        const INO: usize = layouts::stat::INODE / WORD;
+        const MODE: usize = layouts::stat::MODE / WORD;
+        const ATIME: usize = layouts::stat::ACCESSED / WORD;
+        const MTIME: usize = layouts::stat::MODIFIED / WORD;
+        const CTIME: usize = layouts::stat::CHANGED / WORD;
         let statbuf = if call.number == SYS_newfstatat { call.pointer(2) } else { call.pointer(1) };
 
         if self.may_see_real_dates(call) {
@@ -48,7 +48,7 @@ impl World {
         if result != 0 {
             return Ok(Outcome::Unscheduled(result));
         }
-        let mut words: StatWords = call.thread.read(statbuf)?;
+        let mut words: [i64; layouts::stat::SIZE / WORD] = call.thread.read(statbuf)?;
         let inode = (words[DEV] as u64, words[INO] as u64);
         let date = self.shown_date(inode, words[MODE] as mode_t, date_at(&words, MTIME));
         for field in [ATIME, MTIME, CTIME] {
@@ -83,7 +83,7 @@ impl World {
         if result != 0 {
             return Ok(Outcome::Unscheduled(result));
         }
-        let mut words: StatWords = call.thread.read(statxbuf)?;
+        let mut words: [i64; DEV_MAJOR_AND_MINOR + 1] = call.thread.read(statxbuf)?;
         let device = words[DEV_MAJOR_AND_MINOR];
         let inode = (makedev(device as u32, (device >> 32) as u32), words[INO] as u64);
         let mode = (words[GID_AND_MODE] >> 32) as mode_t;
@@ -185,10 +185,10 @@ impl World {
 }
 
 /// The date that starts at the word `field`, in ns.
-fn date_at(words: &StatWords, field: usize) -> i64 {
+fn date_at(words: &[i64], field: usize) -> i64 {
     words[field].saturating_mul(SECOND).saturating_add(words[field + 1])
 }
 
-fn set_date_at(words: &mut StatWords, field: usize, ns: i64) {
+fn set_date_at(words: &mut [i64], field: usize, ns: i64) {
     words[field..field + 2].copy_from_slice(&time_words(ns, NANOSECOND));
 }

@@ -8,14 +8,13 @@ use crate::call::{Call, Failure, MILLISECOND, OnSignal, Outcome, Result, fail};
 use crate::file::Kind;
 use crate::supervisor::Syncing;
 use crate::world::World;
+use aftermath_interpose::trace::arch::calls::*;
+use aftermath_interpose::trace::arch::layouts::page_bytes;
 use aftermath_interpose::trace::{Cut, SyncCall, SynchronousWrite};
-use libc::*;
 use rustix::fs::fcntl_getfl;
 
 /// A sync takes between this and three times as long.
 const SYNC_NS: i64 = MILLISECOND / 2;
-
-const PAGE: u64 = 4096;
 
 /// Whether a single write asks to be durable when it returns.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -55,7 +54,7 @@ impl World {
         if self.is_syncing(call) {
             return self.await_syncs(call);
         }
-        if call.number == SYS_msync && !call.pointer(0).is_multiple_of(PAGE) {
+        if call.number == SYS_msync && !call.pointer(0).is_multiple_of(page_bytes()) {
             return fail(EINVAL);
         }
         let syncs = call.thread.syncs(call.number, call.args).map_err(Failure::untraceable)?;

@@ -10,11 +10,10 @@ use crate::procfs;
 use crate::thread::Futex;
 use crate::time::Deadline;
 use crate::world::World;
+use aftermath_interpose::trace::arch::layouts::page_bytes;
 use aftermath_interpose::trace::step::Tracee;
 use libc::*;
 use std::cell::LazyCell;
-
-const PAGE_BYTES: u64 = 4096;
 
 /// The bitset that matches every other.
 const ANY_BITS: i32 = -1;
@@ -210,7 +209,7 @@ impl World {
                 && !futex.is_woken
                 && !futex.is_private
                 && (thread.process != call.process || futex.address != address)
-                && futex.address % PAGE_BYTES == address % PAGE_BYTES
+                && futex.address % page_bytes() == address % page_bytes()
                 && own_backing.is_some()
                 && *own_backing == backing(*id, futex.address)
             {

@@ -36,7 +36,7 @@
 //! - If it needs the kernel's result, it calls [`World::run_in_kernel`], in a form that cannot
 //!   block. That returns a raw result, in which an error is a negative number such as `-EAGAIN`.
 //! - It is named `sys_` and its call, and names the arguments first. The C signatures here are the
-//!   kernel's for x86_64, which differ from those of libc for a few calls.
+//!   kernel's, which differ from those of libc for a few calls.
 
 mod ancillary;
 mod clock;
@@ -63,7 +63,7 @@ use crate::supervisor::Answer;
 use crate::thread::Origin;
 use crate::world::World;
 use aftermath_interpose::trace::ASK;
-use libc::*;
+use aftermath_interpose::trace::arch::calls::*;
 
 impl World {
     /// Makes one attempt at a call, with the handler for its number.

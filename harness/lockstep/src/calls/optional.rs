@@ -7,13 +7,10 @@
 use crate::call::{Call, Result, fail, refuse};
 use crate::filter::describe;
 use crate::world::World;
-use libc::*;
+use aftermath_interpose::trace::arch::calls::*;
 
 /// The calls from this number on came with Linux 5.1 or later.
 const FIRST_RECENT_CALL: c_long = SYS_pidfd_send_signal;
-
-/// libc has no name for this call of Linux AIO.
-const SYS_io_pgetevents: c_long = 333;
 
 /// The older calls that a kernel can be built without, or that Linux has removed.
 #[rustfmt::skip]

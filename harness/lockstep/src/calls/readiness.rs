@@ -12,8 +12,9 @@ use crate::procfs;
 use crate::watchers::Watchers;
 use crate::world::World;
 use aftermath_interpose::sockets::Event;
+use aftermath_interpose::trace::arch::calls::*;
+use aftermath_interpose::trace::arch::layouts;
 use aftermath_service::network::{Epoll, Watched};
-use libc::*;
 use std::mem::offset_of;
 use std::sync::Arc;
 
@@ -207,7 +208,7 @@ impl World {
     ///
     /// ```c
     /// int epoll_ctl(int epfd, int op, int fd, struct epoll_event *event);
-    /// struct epoll_event { uint32_t events; uint64_t data; } __attribute__((packed));
+    /// struct epoll_event { uint32_t events; uint64_t data; };
     /// ```
     pub(super) fn sys_epoll_ctl(&mut self, call: &Call) -> Result {
         let epfd = call.int(0);
@@ -232,7 +233,7 @@ impl World {
         let mut interest = Event::default();
         if op != EPOLL_CTL_DEL {
             interest.mask = call.read_int(event)? as u32;
-            interest.data = call.read_word(event + size_of::<u32>() as u64)?;
+            interest.data = call.read_word(event + layouts::epoll_event::DATA as u64)?;
         }
         epoll.control(op, fd, target, interest)?;
         Ok(Outcome::Done(0))
@@ -272,8 +273,10 @@ impl World {
         self.wake_changed_streams()?;
         let mut bytes = Vec::new();
         let count = epoll.take_events(maxevents as usize, &mut |event| {
-            bytes.extend(event.mask.to_ne_bytes());
-            bytes.extend(event.data.to_ne_bytes());
+            let mut entry = [0; layouts::epoll_event::SIZE];
+            entry[..size_of::<u32>()].copy_from_slice(&event.mask.to_ne_bytes());
+            entry[layouts::epoll_event::DATA..].copy_from_slice(&event.data.to_ne_bytes());
+            bytes.extend(entry);
         });
         if count > 0 {
             call.thread.write_bytes(events, &bytes)?;

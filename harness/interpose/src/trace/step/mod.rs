@@ -1,15 +1,17 @@
 //! The means for a tracer that runs one thread at a time, and answers its calls. It decides nothing:
 //! that is left to `aftermath-lockstep`, which has no unsafe code.
 
-mod counter;
 mod signals;
 mod start;
-mod time;
+pub(super) mod time;
 mod trial;
 
+pub use super::arch::Written;
+pub use super::arch::own::{
+    COUNTER_READ, CounterTrap, INSTRUCTION_BYTES, LENDING_PLACE, Place, Registers, WRITTEN_BYTES,
+    answer_counter_read, can_step, written_by,
+};
 pub use super::tracee::Tracee;
-pub use counter::CounterTrap;
-pub use libc::user_regs_struct as Registers;
 pub use start::{Filter, spawn};
 pub use time::{EPOCH_NS, Loader, lend_monotonic_time, lend_time, lent_time};
 pub use trial::refused_calls;
@@ -54,7 +56,7 @@ pub fn wait(tracee: Option<Tracee>) -> io::Result<(Tracee, Stop)> {
     Ok((Tracee(id), stop))
 }
 
-fn checked(result: c_long) -> io::Result<c_long> {
+pub(super) fn checked(result: c_long) -> io::Result<c_long> {
     if result < 0 { Err(io::Error::last_os_error()) } else { Ok(result) }
 }
 
@@ -85,7 +87,7 @@ impl Tracee {
 
     /// # Safety
     /// The request must write at most one `T`, of which any bytes must be valid.
-    unsafe fn get<T>(self, request: c_uint, address: usize) -> io::Result<T> {
+    pub(super) unsafe fn get<T>(self, request: c_uint, address: usize) -> io::Result<T> {
         // SAFETY: the caller vouches for both.
         unsafe {
             let mut value: T = std::mem::zeroed();
@@ -93,26 +95,15 @@ impl Tracee {
         }
     }
 
-    pub fn registers(self) -> io::Result<Registers> {
-        // SAFETY: it writes the registers, which are plain numbers.
-        unsafe { self.get(PTRACE_GETREGS, 0) }
-    }
-
-    /// Its floating-point and vector registers, in the layout of the instruction `xsave`.
-    pub fn vector_registers(self) -> io::Result<Vec<u8>> {
-        const NT_X86_XSTATE: usize = 0x202;
+    /// The bytes of a set of registers.
+    pub(super) fn register_set(self, set: usize) -> io::Result<Vec<u8>> {
         const BYTES_MAX: usize = 16 << 10;
         let mut bytes = vec![0; BYTES_MAX];
         let mut buffer = iovec { iov_base: bytes.as_mut_ptr().cast(), iov_len: bytes.len() };
         // SAFETY: the kernel writes at most `iov_len` bytes to `bytes`, and their number to `buffer`.
-        checked(unsafe { ptrace(PTRACE_GETREGSET, self.0, NT_X86_XSTATE, &raw mut buffer) })?;
+        checked(unsafe { ptrace(PTRACE_GETREGSET, self.0, set, &raw mut buffer) })?;
         bytes.truncate(buffer.iov_len);
         Ok(bytes)
-    }
-
-    pub fn set_registers(self, registers: &Registers) -> io::Result<()> {
-        // SAFETY: the kernel only reads them.
-        checked(unsafe { ptrace(PTRACE_SETREGS, self.0, 0usize, &raw const *registers) }).map(drop)
     }
 
     /// The new thread, after [`Stop::Cloned`].

@@ -9,7 +9,7 @@ use std::io;
 use std::os::unix::process::CommandExt;
 use std::process::Command;
 
-/// Starts a command with fixed addresses and default signal actions, and with `rdtsc` as a fault.
+/// Starts a command with fixed addresses and default signal actions, and with a counter that faults.
 /// It inherits only the standard descriptors, and has stopped before its first instruction.
 pub fn spawn(command: &mut Command) -> io::Result<Tracee> {
     // SAFETY: the closure only makes system calls, which touch no memory.

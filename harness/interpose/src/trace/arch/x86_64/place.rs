@@ -1,6 +1,6 @@
 //! Where a thread stands in a loop: its general registers, starting with its instruction pointer.
 
-use aftermath_interpose::trace::step::Registers;
+use super::Registers;
 
 /// The processor sets this flag when an instruction is interrupted. Programs cannot see it.
 const RESUME_FLAG: u64 = 1 << 16;
@@ -18,14 +18,14 @@ pub struct Place {
 
 impl Place {
     /// The number of the stack pointer among the general registers.
-    pub const RSP: usize = 4;
+    pub const STACK_POINTER: usize = 4;
 
     #[rustfmt::skip]
     pub fn of(registers: &Registers) -> Place {
-        let Registers {
+        let libc::user_regs_struct {
             rip, rax, rcx, rdx, rbx, rsp, rbp, rsi, rdi, r8, r9, r10, r11, r12, r13, r14, r15,
             fs_base, gs_base, eflags, ..
-        } = *registers;
+        } = registers.0;
         let general =
             [rax, rcx, rdx, rbx, rsp, rbp, rsi, rdi, r8, r9, r10, r11, r12, r13, r14, r15];
         Place { address: rip, general, fs_base, gs_base, flags: eflags & !RESUME_FLAG }

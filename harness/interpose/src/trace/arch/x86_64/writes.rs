@@ -3,7 +3,8 @@
 //! The answer may name too much, but never too little. An operand in memory counts although it may
 //! only be read, and any instruction that is not listed here may write anywhere.
 
-use crate::place::Place;
+use super::Place;
+use crate::trace::arch::Written;
 
 /// No instruction is longer than this.
 pub const INSTRUCTION_BYTES: usize = 15;
@@ -11,14 +12,6 @@ pub const INSTRUCTION_BYTES: usize = 15;
 /// The listed instructions write at most 16 bytes. An address that is relative to the end of the
 /// instruction is taken without the constant that may follow it, which has up to 4 bytes.
 pub const WRITTEN_BYTES: usize = 20;
-
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Written {
-    Nothing,
-    /// At most the [`WRITTEN_BYTES`] from this address on.
-    At(u64),
-    Anywhere,
-}
 
 /// What an opcode may write besides registers.
 enum Kind {
@@ -49,7 +42,7 @@ fn decode(code: &[u8], place: &Place) -> Option<Written> {
     };
     match kind {
         Kind::Nothing => Some(Written::Nothing),
-        Kind::Stack => Some(Written::At(place.general[Place::RSP].wrapping_sub(8))),
+        Kind::Stack => Some(Written::At(place.general[Place::STACK_POINTER].wrapping_sub(8))),
         Kind::Operand if is_register(*rest.first()?) => Some(Written::Nothing),
         Kind::Operand => {
             let modrm_at = place.address + (code.len() - rest.len()) as u64;
@@ -135,7 +128,7 @@ fn operand_offset(bytes: &[u8], rex: u8, modrm_at: u64, place: &Place) -> Option
         let sib = *rest.split_off_first()?;
         let index = usize::from(sib >> 3 & 7 | (rex & 2) << 2);
         // The stack pointer cannot be an index, so its number stands for none.
-        if index != Place::RSP {
+        if index != Place::STACK_POINTER {
             offset = place.general[index] << (sib >> 6);
         }
         base = sib & 7;
