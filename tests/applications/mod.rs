@@ -4,7 +4,11 @@ mod cases;
 mod generated_values;
 mod judge;
 mod model;
-#[cfg(all(feature = "real", target_os = "linux", target_arch = "x86_64"))]
+#[cfg(all(
+    feature = "real",
+    target_os = "linux",
+    any(target_arch = "x86_64", target_arch = "aarch64")
+))]
 mod processes;
 mod stated_rows;
 mod together;

@@ -8,7 +8,7 @@
 //! ```
 //!
 //! No example is left out, so keep them small. If one names a file of the user, add that file to
-//! [`write_user_files`]. One example runs a cluster in virtual time, which needs Linux on x86-64.
+//! [`write_user_files`]. One example runs a cluster in virtual time, which needs Linux.
 
 use super::LOSS;
 use crate::support::{PROGRAM, Ran, SMALL, Scratch, aftermath, command, finish, root, text_of};

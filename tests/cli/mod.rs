@@ -9,7 +9,11 @@ mod check;
 mod conditions;
 mod demand;
 mod engine_config;
-#[cfg(all(feature = "real", target_os = "linux", target_arch = "x86_64"))]
+#[cfg(all(
+    feature = "real",
+    target_os = "linux",
+    any(target_arch = "x86_64", target_arch = "aarch64")
+))]
 mod first_table;
 #[cfg(feature = "http")]
 mod flink_import;

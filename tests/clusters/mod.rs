@@ -1,6 +1,10 @@
 //! Clusters of real processes.
 
-#[cfg(all(feature = "real", target_os = "linux", target_arch = "x86_64"))]
+#[cfg(all(
+    feature = "real",
+    target_os = "linux",
+    any(target_arch = "x86_64", target_arch = "aarch64")
+))]
 mod aimed;
 mod deterministic;
 mod finding;
@@ -9,7 +13,15 @@ mod reader;
 mod recipes;
 mod scenarios;
 mod shrink;
-#[cfg(all(feature = "real", target_os = "linux", target_arch = "x86_64"))]
+#[cfg(all(
+    feature = "real",
+    target_os = "linux",
+    any(target_arch = "x86_64", target_arch = "aarch64")
+))]
 mod stalls;
-#[cfg(all(feature = "real", target_os = "linux", target_arch = "x86_64"))]
+#[cfg(all(
+    feature = "real",
+    target_os = "linux",
+    any(target_arch = "x86_64", target_arch = "aarch64")
+))]
 mod sweep;

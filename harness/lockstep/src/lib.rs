@@ -28,7 +28,7 @@
 
 #![cfg(all(
     target_os = "linux",
-    target_arch = "x86_64",
+    any(target_arch = "x86_64", target_arch = "aarch64"),
     target_env = "gnu"
 ))]
 #![allow(non_upper_case_globals, reason = "libc's names of system calls")]

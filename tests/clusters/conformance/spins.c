@@ -63,7 +63,12 @@ static void count_down(long *left) {
 #ifdef __x86_64__
     __asm__ volatile("1: subq %1, %0; jnz 1b" : "+m"(*left) : "i"(STEP));
 #else
-    *left = 0;
+    // The highest byte stays 0 until the count is negative.
+    __asm__ volatile(".arch_extension lse; 1: stadd %1, [%0]; ldrb w9, [%0, #7]; cbz w9, 1b"
+                     :
+                     : "r"(left), "r"(-(long)STEP)
+                     : "x9", "memory");
+    *left += STEP;
 #endif
 }
 
@@ -78,9 +83,25 @@ PROBE(count_in_variables) {
     in_data = of_thread = (long)STEP * ROUNDS;
     __asm__ volatile("1: subq %1, %0; jnz 1b" : "+m"(in_data) : "i"(STEP));
     __asm__ volatile("1: subq %1, %0; jnz 1b" : "+m"(of_thread) : "i"(STEP));
+#else
+    count_down(&in_data);
+    count_down(&of_thread);
 #endif
     see("left", in_data + of_thread);
 }
+
+#ifdef __aarch64__
+// The store of this loop fails after every single step, but the loop is no spin.
+PROBE(count_with_exclusive_stores) {
+    long count = 0;
+    __asm__ volatile("1: ldxr x9, [%0]; add x9, x9, #1; stxr w10, x9, [%0]; cbnz w10, 1b;"
+                     "cmp x9, %1; b.lo 1b"
+                     :
+                     : "r"(&count), "r"((long)ROUNDS / 4)
+                     : "x9", "x10", "cc", "memory");
+    see("count", count);
+}
+#endif
 
 PROBE(spin_on_stat) {
     struct stat status;

@@ -3,7 +3,18 @@
 #include <setjmp.h>
 #include <sys/file.h>
 #include <sys/un.h>
+
+#ifdef __x86_64__
 #include <x86intrin.h>
+static unsigned long read_counter(void) { return __rdtsc(); }
+#else
+#include <sys/auxv.h>
+static unsigned long read_counter(void) {
+    unsigned long ticks;
+    __asm__ volatile("mrs %0, cntvct_el0" : "=r"(ticks));
+    return ticks;
+}
+#endif
 
 static sigjmp_buf before_fault;
 static void recover(int signal) { siglongjmp(before_fault, signal); }
@@ -11,11 +22,46 @@ static void recover(int signal) { siglongjmp(before_fault, signal); }
 PROBE(counter_keeps_fault_handler) {
     signal(SIGSEGV, recover);
     sigset_t set = block(SIGSEGV), old;
-    see_if("counts", __rdtsc() > 0);
+    see_if("counts", read_counter() > 0);
     sigprocmask(SIG_UNBLOCK, &set, &old);
     see_if("blocked", sigismember(&old, SIGSEGV));
     if (!sigsetjmp(before_fault, 1)) *(volatile int *)0 = 1;
     say("recovered");
+}
+
+#ifdef __aarch64__
+// In virtual time, a real counter would fall far behind during the sleep.
+PROBE(counter_follows_the_clock) {
+    unsigned long frequency;
+    __asm__ volatile("mrs %0, cntfrq_el0" : "=r"(frequency));
+    unsigned long before = read_counter();
+    sleep(5);
+    see_if("follows", (double)(read_counter() - before) / frequency > 4.9);
+}
+
+PROBE(randomness_of_the_processor) {
+    // This is `pacia1716`, which signs x17.
+    register unsigned long pointer __asm__("x17") = (unsigned long)scratch;
+    bool signs = false;
+    for (unsigned long salt = 0; salt < 8; salt++) {
+        pointer = (unsigned long)scratch;
+        __asm__ volatile("mov x16, %1; hint #8" : "+r"(pointer) : "r"(salt) : "x16");
+        signs |= pointer != (unsigned long)scratch;
+    }
+    see_if("offered", signs || getauxval(AT_HWCAP2) & HWCAP2_RNG);
+}
+#endif
+
+PROBE(stat_stays_in_its_buffer) {
+    struct {
+        struct stat about;
+        char after[32];
+    } *end = (void *)((char *)shared(2 * getpagesize()) + getpagesize() - sizeof(struct stat));
+    MUST(mprotect(end->after, getpagesize(), PROT_NONE));
+    put(MUST(creat("file", 0600)), "x");
+    see("stat", syscall(SYS_newfstatat, AT_FDCWD, "file", &end->about, 0));
+    see_if("regular", S_ISREG(end->about.st_mode));
+    see_if("recent", labs(end->about.st_mtime - time(NULL)) < 60);
 }
 
 PROBE(unix_datagram_to_full_receiver) {

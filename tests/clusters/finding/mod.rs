@@ -3,7 +3,11 @@
 
 mod reading;
 mod secrets;
-#[cfg(all(feature = "real", target_os = "linux", target_arch = "x86_64"))]
+#[cfg(all(
+    feature = "real",
+    target_os = "linux",
+    any(target_arch = "x86_64", target_arch = "aarch64")
+))]
 mod sending;
 
 use crate::support::root;

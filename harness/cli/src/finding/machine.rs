@@ -31,7 +31,7 @@ impl Machine {
             aftermath_sha256: checksum.unwrap_or_else(|_| UNKNOWN.into()),
             distribution: value_in("/etc/os-release", "PRETTY_NAME"),
             kernel: kernel.as_deref().map_or(UNKNOWN, str::trim).to_string(),
-            cpu: value_in("/proc/cpuinfo", "model name"),
+            cpu: cpu(),
             file_system: file_system_of(&std::env::temp_dir()).unwrap_or_else(|| UNKNOWN.into()),
         }
     }
@@ -52,6 +52,21 @@ impl Machine {
 /// The start of a checksum, which is enough for people to compare.
 pub fn abbreviated(checksum: &str) -> String {
     checksum.chars().take(12).collect()
+}
+
+/// On aarch64, Linux has only numbers for the maker and the model, and those of all Macs are the same.
+fn cpu() -> String {
+    let value = |key| value_in("/proc/cpuinfo", key);
+    if !cfg!(target_arch = "aarch64") {
+        return value("model name");
+    }
+    format!(
+        "aarch64, maker {}, part {}, {} features, pages of {}",
+        value("CPU implementer"),
+        value("CPU part"),
+        value("Features").split(' ').count(),
+        value_in("/proc/self/smaps", "KernelPageSize")
+    )
 }
 
 /// The value of the first line such as `key="value"` or `key : value` in a file.

@@ -21,7 +21,7 @@ mod changes;
 mod clock;
 mod filter;
 mod fork;
-#[cfg(all(target_arch = "x86_64", target_env = "gnu"))]
+#[cfg(all(any(target_arch = "x86_64", target_arch = "aarch64"), target_env = "gnu"))]
 pub mod step;
 mod syncs;
 mod threads;

@@ -28,7 +28,7 @@ pub struct Call {
 }
 
 impl Call {
-    #[cfg(all(target_arch = "x86_64", target_env = "gnu"))]
+    #[cfg(all(any(target_arch = "x86_64", target_arch = "aarch64"), target_env = "gnu"))]
     pub fn new(number: i64, args: [u64; 6]) -> Call {
         Call { number, args, ..Call::default() }
     }

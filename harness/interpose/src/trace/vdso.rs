@@ -133,6 +133,14 @@ impl Vdso {
         memory.write_all_at(&self.image, base)
     }
 
+    /// Writes to the start of the code in a process, and returns the address of that.
+    #[cfg(all(target_arch = "aarch64", target_env = "gnu"))]
+    pub fn write_data(&self, tracee: Tracee, bytes: &[u8]) -> io::Result<u64> {
+        let (memory, base) = open(tracee)?;
+        let code = base + (self.image.len() - CODE_BYTES) as u64;
+        memory.write_all_at(bytes, code).map(|()| code)
+    }
+
     pub fn set_clock(&self, tracee: Tracee, clock: Clock) -> io::Result<()> {
         let (memory, base) = open(tracee)?;
         let data = base + (self.image.len() - CODE_BYTES) as u64;

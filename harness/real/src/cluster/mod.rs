@@ -43,7 +43,7 @@ mod network;
 mod node;
 mod phases;
 mod preflight;
-#[cfg(all(target_arch = "x86_64", target_env = "gnu"))]
+#[cfg(all(any(target_arch = "x86_64", target_arch = "aarch64"), target_env = "gnu"))]
 mod protocols;
 mod reference;
 mod reference_cache;

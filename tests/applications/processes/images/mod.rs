@@ -42,7 +42,7 @@ fn project() -> Project {
     folder.write("app.toml", SCENARIO);
     fs::create_dir(folder.at("conf")).unwrap();
     folder.write("conf/schema", "v1\n");
-    folder.write("images.tar", saved::worker("amd64", "hello").archive);
+    folder.write("images.tar", saved::worker(saved::OWN, "hello").archive);
     Project { folder }
 }
 
@@ -83,7 +83,7 @@ fn a_node_gets_the_settings_of_its_image_and_the_cache_follows_each_change() {
 
     project.folder.write("conf/schema", "v2\n");
     sees(&project, "hello entered 999 /srv v2 seeded clean");
-    project.folder.write("images.tar", saved::worker("amd64", "hi").archive);
+    project.folder.write("images.tar", saved::worker(saved::OWN, "hi").archive);
     sees(&project, "hi entered 999 /srv v2 seeded clean");
     let replacing =
         "entrypoint = '/worker'\nworkdir = '/data'\nuid = 7\nvars = { GREETING = 'ho' }";
@@ -153,9 +153,9 @@ fn an_image_that_cannot_run_gets_an_error_with_the_cause() {
     project.edit("app.toml", "chown 5 /data && /worker", "/missing");
     with_own_docker(&project, &RUN).exits(2).complains("/missing");
 
-    project.folder.write("images.tar", saved::worker("arm64", "hello").archive);
-    with_own_docker(&project, &RUN).exits(2).complains("linux/arm64");
-    let mut damaged = saved::worker("amd64", "damaged").archive;
+    project.folder.write("images.tar", saved::worker("s390x", "hello").archive);
+    with_own_docker(&project, &RUN).exits(2).complains("linux/s390x");
+    let mut damaged = saved::worker(saved::OWN, "damaged").archive;
     let seed = damaged.windows(7).position(|bytes| bytes == b"seeded\n").unwrap();
     damaged[seed] = b'w';
     project.folder.write("images.tar", &damaged);

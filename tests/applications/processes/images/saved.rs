@@ -31,6 +31,9 @@ while :; do
 done
 "#;
 
+/// The name that images have for this processor.
+pub const OWN: &str = if cfg!(target_arch = "aarch64") { "arm64" } else { "amd64" };
+
 pub struct Saved {
     pub archive: Vec<u8>,
     pub digest: String,

@@ -102,11 +102,11 @@ fn a_finding_replays_from_its_archive_only_with_the_same_image() {
     let archive = project.folder.at("lost.tar.gz");
     let replay = ["replay", &archive, "--trust"];
     with_own_docker(&receiver, &replay).exits(2).complains("docker pull worker:1");
-    let original = saved::worker("amd64", "hello");
+    let original = saved::worker(saved::OWN, "hello");
     let manifest = text_of(&receiver.folder.at("aftermath-replay/unpacked-archive/finding.json"));
     assert!(manifest.contains(&original.digest), "{manifest}");
 
-    receiver.folder.write("images.tar", saved::worker("amd64", "other").archive);
+    receiver.folder.write("images.tar", saved::worker(saved::OWN, "other").archive);
     with_own_docker(&receiver, &replay).exits(2).complains("--use worker:1=worker:1");
     with_own_docker(&receiver, &[&replay[..], &["--use", "worker:1=worker:1"]].concat()).exits(1);
     receiver.folder.write("images.tar", original.archive);

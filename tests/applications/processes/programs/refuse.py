@@ -9,11 +9,12 @@ import os
 import struct
 import sys
 
+IS_ARM = os.uname().machine == "aarch64"
 NUMBERS = {
-    "ptrace": 101,
-    "personality": 135,
-    "unshare": 272,
-    "process_vm_readv": 310,
+    "ptrace": 117 if IS_ARM else 101,
+    "personality": 92 if IS_ARM else 135,
+    "unshare": 97 if IS_ARM else 272,
+    "process_vm_readv": 270 if IS_ARM else 310,
     "pidfd_getfd": 438,
 }
 

@@ -16,12 +16,20 @@ use std::sync::OnceLock;
 
 pub const PART: &str = "cluster-tracing-trial";
 
-const OLDEST_KERNEL: (u32, u32) = (5, 11);
+/// On aarch64, an older kernel cannot keep programs from reading the processor's real counter.
+const OLDEST_KERNEL: (u32, u32) = if IS_ARM { (6, 12) } else { (5, 11) };
 
-const OTHER_PLATFORM: &str = "Sweep on an x86_64 machine with glibc, such as a CI runner. An \
-emulated x86_64 container cannot trace.";
+const IS_ARM: bool = cfg!(target_arch = "aarch64");
 
-const OLD_KERNEL: &str = "It needs Linux 5.11 or later. Upgrade the kernel.";
+const OTHER_PLATFORM: &str = "Sweep on such a machine, for example a CI runner. An emulated \
+container cannot trace.";
+
+const OLD_KERNEL: &str = if IS_ARM {
+    "On aarch64 it needs Linux 6.12 or later. Upgrade the kernel, or the virtual machine in which \
+    your containers run."
+} else {
+    "It needs Linux 5.11 or later. Upgrade the kernel."
+};
 
 const YAMA: &str = "`kernel.yama.ptrace_scope` is 3, which only a reboot can lower. Set it to 1 in \
 /etc/sysctl.d, and reboot.";
@@ -34,7 +42,8 @@ const FILTER: &str = "A seccomp filter is active, as in a container or a systemd
   --security-opt seccomp=unconfined";
 
 const EMULATOR: &str = "An emulator or gVisor may lack these calls, as in an x86_64 container on \
-Apple silicon. No option helps there, so sweep on a real x86_64 machine, such as a CI runner.";
+Apple silicon. No option helps there. Use an image for the machine's own processor, such as one \
+for linux/arm64, and no gVisor.";
 
 const SECURITY_MODULE: &str = "SELinux or AppArmor may refuse them. Look for the denial in the \
 kernel's log, and allow it for aftermath.";
@@ -50,7 +59,7 @@ pub fn lack() -> Result<Option<Lack>> {
     static FOUND: OnceLock<Result<Option<Lack>>> = OnceLock::new();
     let attempt = || {
         if !simulator::EXISTS {
-            let what = "Virtual time needs Linux with glibc on x86_64.".to_string();
+            let what = "Virtual time needs Linux with glibc on x86_64 or aarch64.".to_string();
             return Ok(Some(Lack { what, remedies: vec![OTHER_PLATFORM.to_string()] }));
         }
         let has_namespaces = namespaces::lack()?.is_none();

@@ -8,21 +8,24 @@
 //! | module | contents |
 //! |---|---|
 //! | `simulator` | starts the controller, and takes the place of the switch and the tracers |
-//! | `no_simulator` | stands in for it on platforms other than x86_64 with glibc |
+//! | `no_simulator` | stands in for it on platforms other than x86_64 and aarch64 with glibc |
 //! | `points/` | names what the nodes do, and finds the point that a fault waits for |
 //! | `delays` | finds the call or the message that a stall or a delay hits |
 //! | `footprint` | lists the variables and files that a run uses, for an archive |
 //! | `usage` | says whose CPU time is measured or charged |
 //! | `orders` | what the controller and the agents ask of the simulator |
 
-#[cfg(all(target_arch = "x86_64", target_env = "gnu"))]
+#[cfg(all(any(target_arch = "x86_64", target_arch = "aarch64"), target_env = "gnu"))]
 mod delays;
-#[cfg(all(target_arch = "x86_64", target_env = "gnu"))]
+#[cfg(all(any(target_arch = "x86_64", target_arch = "aarch64"), target_env = "gnu"))]
 mod footprint;
 pub mod orders;
-#[cfg(all(target_arch = "x86_64", target_env = "gnu"))]
+#[cfg(all(any(target_arch = "x86_64", target_arch = "aarch64"), target_env = "gnu"))]
 mod points;
-#[cfg_attr(not(all(target_arch = "x86_64", target_env = "gnu")), path = "no_simulator.rs")]
+#[cfg_attr(
+    not(all(any(target_arch = "x86_64", target_arch = "aarch64"), target_env = "gnu")),
+    path = "no_simulator.rs"
+)]
 pub mod simulator;
-#[cfg(all(target_arch = "x86_64", target_env = "gnu"))]
+#[cfg(all(any(target_arch = "x86_64", target_arch = "aarch64"), target_env = "gnu"))]
 mod usage;

@@ -9,7 +9,7 @@ use std::process::Command;
 pub const EXISTS: bool = false;
 
 pub fn join() -> io::Result<()> {
-    Err(io::Error::other("virtual time needs Linux with glibc on x86_64"))
+    Err(io::Error::other("virtual time needs Linux with glibc on x86_64 or aarch64"))
 }
 
 pub fn refused_calls() -> io::Result<Vec<(&'static str, i32)>> {

@@ -76,8 +76,8 @@ pub fn run(
     let ending = aftermath_lockstep::run(controller, hosts, plan.seed, Box::new(faults), metering);
     let Ending { hash, calls, refusal, notes, has_succeeded, usage } = ending.unwrap_or_else(|error| {
         let why = format!(
-            "aftermath cannot trace its own children ({error}): it needs Linux 5.11 with seccomp and \
-             ptrace, and no debugger around it"
+            "aftermath cannot trace its own children ({error}); `aftermath list machine` says what \
+             this machine lacks"
         );
         Ending { refusal: Some(why), ..Ending::default() }
     });

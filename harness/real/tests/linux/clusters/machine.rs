@@ -26,11 +26,11 @@ fn has_namespaces() -> bool {
 
 /// A cluster in virtual time also needs a platform that the tracer supports.
 pub fn can_run_in_virtual_time() -> Result<(), &'static str> {
-    if !cfg!(all(target_arch = "x86_64", target_env = "gnu")) {
-        return Err("virtual time needs x86_64 and glibc");
+    if !cfg!(all(any(target_arch = "x86_64", target_arch = "aarch64"), target_env = "gnu")) {
+        return Err("virtual time needs glibc on x86_64 or aarch64");
     }
-    if kernel_version() < (5, 11) {
-        return Err("virtual time needs Linux 5.11");
+    if kernel_version() < if cfg!(target_arch = "aarch64") { (6, 12) } else { (5, 11) } {
+        return Err("virtual time needs Linux 5.11, and 6.12 on aarch64");
     }
     if read_setting("yama/ptrace_scope") == "3" {
         return Err("virtual time needs ptrace, which kernel.yama.ptrace_scope forbids");
