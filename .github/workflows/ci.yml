@@ -111,6 +111,23 @@ jobs:
           target/release/aftermath check scenarios/golden.toml
           --baseline scenarios/baselines/golden.toml
 
+  arm:
+    name: virtual time on Arm
+    runs-on: ubuntu-26.04-arm
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v4
+      - run: rustup toolchain install "$RUST" --profile minimal --no-self-update
+      - run: rustup default "$RUST"
+      - run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
+      - run: .ci/release build
+      - run: tests/clusters/conformance/run target/release/aftermath
+      - run: .ci/release test --include-ignored applications::processes::template
+      # The same results as on x86_64.
+      - run: >
+          target/release/aftermath check scenarios/golden.toml
+          --baseline scenarios/baselines/golden.toml
+
   engines:
     name: installed message queues
     runs-on: ubuntu-latest

@@ -13,7 +13,13 @@ env:
 jobs:
   build:
     name: build the wheel and the archive
-    runs-on: ubuntu-latest
+    # The files for Arm are experimental, and are left out of a release if they fail.
+    continue-on-error: ${{ matrix.runner != 'ubuntu-latest' }}
+    strategy:
+      fail-fast: false
+      matrix:
+        runner: [ubuntu-latest, ubuntu-26.04-arm]
+    runs-on: ${{ matrix.runner }}
     # The program needs a glibc nearly as new as the one that it is built with. That of Debian 12 is
     # older than the runner's, and gives the requirement that docs/install.md states.
     container: rust:1.95.0-bookworm
@@ -25,20 +31,28 @@ jobs:
       - run: python3 .ci/status.py release
       - run: .ci/dist
       - uses: actions/upload-artifact@v4
-        with: { name: dist, path: target/dist, if-no-files-found: error }
+        with: { name: "dist-${{ runner.arch }}", path: target/dist, if-no-files-found: error }
 
   try:
     name: install them on another system
     needs: build
-    runs-on: ubuntu-latest
+    # The files for Arm are experimental, and are left out of a release if they fail.
+    continue-on-error: ${{ matrix.runner != 'ubuntu-latest' }}
+    strategy:
+      fail-fast: false
+      matrix:
+        runner: [ubuntu-latest, ubuntu-26.04-arm]
+    runs-on: ${{ matrix.runner }}
     timeout-minutes: 20
     steps:
       - uses: actions/checkout@v4
       - uses: actions/download-artifact@v4
-        with: { name: dist, path: target/dist }
+        with: { name: "dist-${{ runner.arch }}", path: target/dist }
       # Clusters run in user namespaces, which Ubuntu restricts through AppArmor.
       - run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
       - run: .ci/installed pip uv archive
+      - uses: actions/upload-artifact@v4
+        with: { name: "tried-${{ runner.arch }}", path: target/dist, if-no-files-found: error }
 
   publish:
     name: attach them to the release
@@ -49,7 +63,11 @@ jobs:
       contents: write
     steps:
       - uses: actions/download-artifact@v4
-        with: { name: dist, path: dist }
+        with: { pattern: "tried-*", path: built }
+      - run: |
+          mkdir dist
+          find built \( -name '*.whl' -o -name '*.tar.gz' \) -exec cp {} dist \;
+          find built -name SHA256SUMS -exec cat {} + >dist/SHA256SUMS
       # The release exists already if the tag was made on GitHub's page for releases.
       - run: |
           tag=$GITHUB_REF_NAME
