@@ -277,7 +277,11 @@ pub struct Service {
     pub variants: Option<Vec<String>>,
     /// Options that the service declares, see `aftermath list services`.
     pub options: ServiceOptions,
-    /// The delivery guarantee that the service claims for each accepted input.
+    /// The delivery guarantee that the service claims for each accepted input. Default:
+    /// exactly-once.
+    #[serde(skip_serializing)]
+    pub guarantee: Option<Claims>,
+    /// Another name for `guarantee`.
     pub claims: Claims,
     /// The delay from starting the hosts to the first input.
     #[default(Span::ms(500))]
@@ -304,6 +308,10 @@ pub struct Engine {
     pub options: EngineOptions,
     /// The delivery guarantees to test, which take the place of strategies: the consumer runs once
     /// for each. Default: all three.
+    #[serde(skip_serializing)]
+    #[schemars(length(min = 1), extend("uniqueItems" = true))]
+    pub guarantee: Option<Vec<Claims>>,
+    /// Another name for `guarantee`.
     #[schemars(length(min = 1), extend("uniqueItems" = true))]
     pub promises: Option<Vec<Claims>>,
     /// Your consumer: its program and arguments, started in the scenario's directory.

@@ -196,6 +196,7 @@ pub(super) fn service_keys(
         name: Some(config.service.name.to_string()),
         variants: config.variant.map(|variant| vec![variant.to_string()]),
         options: ServiceOptions(config.options.iter().map(option).collect()),
+        guarantee: None,
         claims: config.claims,
         warm_up: Time(config.warm_up_ns),
         patience: Time(config.patience_ns),

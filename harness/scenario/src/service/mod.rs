@@ -152,12 +152,30 @@ impl fmt::Display for Subject {
     }
 }
 
+/// Leaves only one name of a guarantee in each table. A case may replace one name with the other.
+fn choose_name_of_guarantee(settings: &mut Settings) {
+    for (table, other) in [("service", "claims"), ("workload", "claims"), ("engine", "promises")] {
+        let [own, other] = ["guarantee", other].map(|key| format!("{table}.{key}"));
+        if settings.get(&own).is_none() || settings.get(&other).is_none() {
+            continue;
+        }
+        match (settings.is_set(&own), settings.is_set(&other)) {
+            (true, false) => settings.remove(&other),
+            (false, true) => settings.remove(&own),
+            _ => {
+                let problem = Problem::new(format!("`{other}` is another name for `{own}`"));
+                settings.key_error(&other, problem.help("remove one of the two"));
+            }
+        }
+    }
+}
+
 /// Rejects the keys about the file and its cases that are for strategies.
 pub fn refuse_header(header: &Settings) {
     let subject = Subject::of(header);
     let variants = match subject {
         Subject::Engine => {
-            "an engine has guarantees: write promises = [\"exactly-once\"] in [engine]"
+            "an engine has guarantees: write guarantee = [\"exactly-once\"] in [engine]"
         }
         Subject::Service => "a service has variants: write variants = [\"NAME\"] in [service]",
         Subject::Cluster => "a cluster has cases: write [[case]] with `set`",
@@ -229,6 +247,7 @@ pub fn read(reader: &Reader, mut settings: Settings) -> Vec<ServiceConfig> {
         application::prepare(&mut settings);
     }
     refuse_keys(reader, &mut settings);
+    choose_name_of_guarantee(&mut settings);
     settings.check(&reader.schema, reader.schema.named("Run"), "");
     engine::check_options(&mut settings, reader);
     options::check(&mut settings, reader);
@@ -237,7 +256,11 @@ pub fn read(reader: &Reader, mut settings: Settings) -> Vec<ServiceConfig> {
         return cluster::read(reader, settings).into_iter().collect();
     }
     let mut said: Service = settings.read("service").unwrap_or_default();
-    let engine: Option<Engine> = settings.get("engine").and_then(|_| settings.read("engine"));
+    said.claims = said.guarantee.unwrap_or(said.claims);
+    let mut engine: Option<Engine> = settings.get("engine").and_then(|_| settings.read("engine"));
+    if let Some(engine) = &mut engine {
+        engine.promises = engine.guarantee.take().or(engine.promises.take());
+    }
     let (kind, service) = match &engine {
         Some(engine) => ("engine", engine::entry(settings, engine, reader)),
         None => {
