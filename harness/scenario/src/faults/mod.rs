@@ -118,11 +118,18 @@ pub fn far_away(fault: &FaultConfig, number: usize, stream_ns: Option<Nanos>) ->
         _ => 0,
     };
     let last = start.saturating_add(fault.for_ns.unwrap_or(0));
-    let message = format!(
-        "fault {number} lasts until {}, and the stream ends at {}",
-        format_duration(last),
-        format_duration(end)
-    );
-    let help = "remove `for` to heal the fault when the stream ends";
-    (last > end.saturating_add(AFTER_END_MAX)).then(|| Problem::new(message).help(help))
+    let end_text = format_duration(end);
+    // If it starts that late, a shorter `for` would not help.
+    let problem = if start > end.saturating_add(AFTER_END_MAX) {
+        let start = format_duration(start);
+        Problem::new(format!("fault {number} comes at {start}, and the stream ends at {end_text}"))
+            .help("give it an earlier `at`, or make the input longer")
+    } else {
+        let last = format_duration(last);
+        Problem::new(format!(
+            "fault {number} lasts until {last}, and the stream ends at {end_text}"
+        ))
+        .help("remove `for` to heal the fault when the stream ends")
+    };
+    (last > end.saturating_add(AFTER_END_MAX)).then_some(problem)
 }
