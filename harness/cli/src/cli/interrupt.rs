@@ -3,16 +3,14 @@
 
 use super::exit::Exit;
 use super::output::complain;
+use aftermath_runner::explore::campaign::INTERRUPTED;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, LazyLock};
-
-static STOPPED: LazyLock<Arc<AtomicBool>> = LazyLock::new(Arc::default);
 
 /// Returns a flag that Ctrl-C sets from now on.
 pub fn listen() -> &'static AtomicBool {
     // If the handler cannot be set, Ctrl-C ends the program at once.
     let _ = ctrlc::set_handler(|| {
-        if STOPPED.swap(true, Ordering::Relaxed) {
+        if INTERRUPTED.swap(true, Ordering::Relaxed) {
             std::process::exit(Exit::Interrupted.code());
         }
         complain("\ninterrupted: no new runs will start; press Ctrl-C again to quit immediately\n");
@@ -21,8 +19,9 @@ pub fn listen() -> &'static AtomicBool {
     {
         use signal_hook::consts::SIGTERM;
         use signal_hook::flag::{register, register_conditional_shutdown};
-        let _ = register_conditional_shutdown(SIGTERM, Exit::Interrupted.code(), STOPPED.clone());
-        let _ = register(SIGTERM, STOPPED.clone());
+        let _ =
+            register_conditional_shutdown(SIGTERM, Exit::Interrupted.code(), INTERRUPTED.clone());
+        let _ = register(SIGTERM, INTERRUPTED.clone());
     }
-    &STOPPED
+    &INTERRUPTED
 }

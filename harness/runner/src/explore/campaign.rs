@@ -24,7 +24,7 @@ use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
 use std::ops::Range;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, LazyLock, Mutex};
 
 /// Most runs of a campaign that keeps its records in memory.
 pub const KEPT_MAX: u64 = 5_000_000;
@@ -91,6 +91,10 @@ pub struct Unit<'a> {
     of: &'a Block<'a>,
     seed: u64,
 }
+
+/// Set by the command line when the user interrupts. The further runs of a seed then do not start, and
+/// its unit counts as not begun.
+pub static INTERRUPTED: LazyLock<Arc<AtomicBool>> = LazyLock::new(Arc::default);
 
 /// Checks that the backend of a case supports `--world`.
 ///
@@ -463,7 +467,14 @@ impl Unit<'_> {
                 (Some(workload), None) => Some(workload.judged(workload.run_and_confirm(id, None))),
                 (None, _) => Some(subject.run(id)),
             };
-            self.ids().map(run).collect()
+            let mut runs = Vec::new();
+            for id in self.ids() {
+                if !runs.is_empty() && INTERRUPTED.load(Ordering::Relaxed) {
+                    return None;
+                }
+                runs.push(run(id)?);
+            }
+            Some(runs)
         })
     }
 

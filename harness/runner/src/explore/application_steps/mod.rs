@@ -7,6 +7,7 @@ mod growth;
 mod instants;
 
 use super::real_runs::RealRuns;
+use crate::explore::campaign::INTERRUPTED;
 use crate::judge::record::RunId;
 use crate::plan::swarm::hosts::end;
 use crate::subject::JudgedRun;
@@ -26,6 +27,7 @@ use aftermath_systems::protocol::Nanos;
 use instants::Instant;
 use std::ops::Range;
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 
 /// Without a `span`, one part in so many of the input after `stepped_from` is left for the recovery.
 const RECOVERY_PARTS: u64 = 4;
@@ -73,7 +75,8 @@ impl<'a> SteppedApplication<'a> {
         })
     }
 
-    /// Makes the steps of a seed. Returns `None` if the case cannot be set up.
+    /// Makes the steps of a seed. Returns `None` if the case cannot be set up, or the user has
+    /// interrupted.
     pub fn run(&self, seed: u64, count: u32, real: &RealRuns) -> Option<Vec<JudgedRun>> {
         let plain = with_faults(self.scenario, self.case, Vec::new());
         let id = RunId { seed, stratum: None };
@@ -85,6 +88,9 @@ impl<'a> SteppedApplication<'a> {
             instants::choose(&points, self.window.clone(), self.input_gap_ns, count as usize);
         let charges = Arc::new(EarlierCharges::of_run(&survey.usage));
         let make = |stratum: usize| {
+            if INTERRUPTED.load(Ordering::Relaxed) {
+                return None;
+            }
             let mut case = self.placed(&chosen.instants[stratum]);
             case.config.charges = Arc::clone(&charges);
             let subject = self.subject(&case);
