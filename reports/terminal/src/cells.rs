@@ -271,6 +271,9 @@ pub fn missing(report: &Report) -> Option<String> {
         }
         None => return None,
     };
+    if report.rows.iter().any(|row| row.count(Status::Broken) > 0) {
+        return Some(format!("{count}; the broken ones stand, and the missing ones may break too"));
+    }
     Some(format!("{count}; cases with missing runs have no overall verdict"))
 }
 
