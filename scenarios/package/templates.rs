@@ -101,13 +101,14 @@ const ALL: &[Template] = &[
     #[cfg(all(feature = "real", target_os = "linux"))]
     Template {
         name: "consumer",
-        summary: "a Python consumer of a message queue, under a real kill -9",
+        summary: "a queue's consumer under kill -9; for your worker, take app",
         files: &[
             ("consumer.toml", include_str!("../real/own-consumer.toml")),
             ("consumer.py", include_str!("../real/consumer.py")),
         ],
         command: "aftermath run consumer.toml",
-        next_step: "Then edit consumer.py, or set `consumer` in consumer.toml to your own command.",
+        next_step: "To test a worker of your own, start from `aftermath init app` instead.\n\
+                    To compare message queues, edit consumer.py, or set `consumer` in consumer.toml.",
     },
     #[cfg(all(feature = "real", target_os = "linux"))]
     Template {

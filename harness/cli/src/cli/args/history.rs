@@ -43,15 +43,15 @@ pub struct HistoryArgs {
     /// Allow the balances of a bank to be negative
     #[arg(long)]
     pub allow_negative: bool,
-    /// Maximum number of steps in the search for a valid order of the operations
-    #[arg(long, value_name = "N", default_value_t = Budget::default().steps)]
+    /// Maximum number of moves in the search for a valid order of the operations
+    #[arg(long = "budget", visible_alias = "steps", value_name = "N", default_value_t = Budget::default().steps)]
     pub steps: u64,
     /// Memory limit for the states that the search has visited, in MiB or as a size; a value above
     /// 1024 MiB also allows a larger history file
     #[arg(long, value_name = "MIB", value_parser = mebibytes,
           default_value_t = Budget::default().memory_bytes >> 20)]
     pub memory: u64,
-    /// Give up after this time: 90s, 10m; default: only the steps and the memory are limited
+    /// Give up after this time: 90s, 10m; default: only the budget and the memory are limited
     #[arg(long, visible_alias = "time-limit", value_name = "TIME", value_parser = time_limit)]
     pub timeout: Option<Duration>,
     /// Print text, or one JSON object

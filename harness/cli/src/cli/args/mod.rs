@@ -42,14 +42,14 @@ pub use sweep::SweepArgs;
 
 use clap::{Parser, Subcommand};
 
-/// Injects crashes, network faults and disk faults into a system, and reports what it lost,
-/// duplicated or got wrong, and how long it was down.
+/// Injects crashes, network faults and disk faults into an application, a service, a cluster or a
+/// stream job, and reports what it lost, duplicated or got wrong, and how long it was down.
 ///
 /// Each run is compared with the same run without faults, or judged by the history of its clients.
-/// Tokio services and the recovery strategies of stream processors run in a deterministic
-/// simulation, where a seed reproduces a run exactly. Clusters, message queues and your consumers
-/// run as real processes in real time, so their runs vary; with `--deterministic`, a cluster runs
-/// in virtual time and repeats. `compare` checks the output files of any other system, and
+/// Applications are your programs and their servers, which run in virtual time. Tokio services and
+/// the recovery strategies of stream processors run in a deterministic simulation. In both, a seed
+/// reproduces a run exactly. Clusters and message queues run in real time, so their runs vary; with
+/// `--deterministic`, a cluster runs in virtual time too. `compare` checks the output files of any other system, and
 /// `history` checks a recorded history, such as one from Jepsen.
 #[derive(Parser, Debug)]
 #[command(name = "aftermath", version, after_help = AFTER_HELP)]

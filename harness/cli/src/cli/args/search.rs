@@ -25,7 +25,7 @@ pub struct SearchArgs {
     #[arg(long, value_name = "WHAT", default_value = "broken", value_parser = Until::parse)]
     pub until: Until,
     /// Number of intervals into which the range is divided before bisecting
-    #[arg(long, value_name = "N", default_value_t = 8, value_parser = steps())]
+    #[arg(long = "intervals", visible_alias = "steps", value_name = "N", default_value_t = 8, value_parser = steps())]
     pub steps: u64,
     /// Only this case
     #[arg(long, value_name = "NAME")]
@@ -51,6 +51,8 @@ limit. Runs that tested nothing count neither for the condition nor against it.
 
 The table shows the last value at which no run meets the condition, and the first at which one
 does.
+
+To search for faults that break a system, use `aftermath campaign --aimed`.
 
 Examples:
   aftermath search scenarios/faults/pause.toml --parameter fault.0.for \\
