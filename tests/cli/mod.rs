@@ -6,6 +6,7 @@ mod action;
 mod aliases;
 mod campaign;
 mod check;
+mod common_options;
 mod conditions;
 mod demand;
 mod engine_config;

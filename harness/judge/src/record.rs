@@ -50,7 +50,6 @@ pub struct RunDescription<'a> {
 impl<'a> RunDescription<'a> {
     /// The parts that cases of all kinds have.
     pub fn of_case(scenario: &Scenario, case: AnyCase<'a>, id: RunId) -> Self {
-        let demand = scenario.demanded.map(|claims| option("guarantee", claims.name()));
         RunDescription {
             scenario: scenario.name.clone(),
             case: case.name().to_string(),
@@ -58,7 +57,7 @@ impl<'a> RunDescription<'a> {
             seed: id.seed,
             stratum: id.stratum,
             rows_left_out: case.input().rows_left_out(),
-            replay: line_about("replay", (scenario, case), id) + &demand.unwrap_or_default(),
+            replay: line_about("replay", (scenario, case), id),
             expectations: Some(case),
             demanded: scenario.demanded,
             ..RunDescription::default()
@@ -203,7 +202,15 @@ pub fn line_about(command: &str, (scenario, case): (&Scenario, AnyCase), id: Run
     if case.is_deterministic_cluster() {
         line += " --deterministic";
     }
-    line
+    if scenario.is_aimed {
+        line += " --aimed";
+    }
+    line + &demand_of(scenario)
+}
+
+/// The option that repeats the demand of the command line; empty if there was none.
+pub fn demand_of(scenario: &Scenario) -> String {
+    scenario.demanded.map_or_else(String::new, |claims| option("guarantee", claims.name()))
 }
 
 /// An option with its value; one that begins with a dash must not look like an option itself.

@@ -164,6 +164,21 @@ pub fn load_cases(
     Ok(Scenario { name, engine: Some(engine.to_string()), ..scenario })
 }
 
+/// Reads a scenario file as [`load_cases`] does, with an aimed swarm in each case.
+///
+/// # Errors
+/// Those of [`load_cases`], and a case that cannot have such a swarm.
+pub fn load_aimed(
+    path: &Path,
+    registry: &Registry,
+    cases: &[String],
+) -> Result<Scenario, Diagnostics> {
+    let setting =
+        Setting { path: "faults.swarm.aimed".to_string(), value: true.into(), case: None };
+    let scenario = load_selected(path, registry, Some(&setting), Selected(cases))?;
+    Ok(Scenario { is_aimed: true, ..scenario })
+}
+
 fn load_selected(
     path: &Path,
     registry: &Registry,
@@ -280,6 +295,7 @@ fn parse_with(
         about: header.about,
         path: path.to_string(),
         engine: None,
+        is_aimed: false,
         registry: registry.clone(),
         content: format!("{:016x}", hash.finish()),
         seeds: seeds.unwrap_or(0..1),

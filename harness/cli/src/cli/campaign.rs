@@ -6,7 +6,7 @@ use super::failures::{self, ShrinkLimits, Unwritten};
 use super::output::{Output, UsageError, check_real_runs, complain, disagree, screen, wrong};
 use super::progress::{Limits, Progress};
 use super::run::verdict;
-use super::selection::{describe, keep_cases, known, load, require, set_mode};
+use super::selection::{describe, keep_cases, known, load_with_aim, require, set_demand, set_mode};
 use super::{cpu_time, engines, interrupt};
 use crate::records::{
     CampaignFolder, CampaignPlan, MergedRecords, MergedSummary, Programs, Shard, named_programs,
@@ -37,7 +37,8 @@ pub fn campaign(args: &CampaignArgs, registry: &Registry) -> Result<Exit, UsageE
     if args.cpu_limit.is_some() && cpu_time::used().is_none() {
         return Err(wrong("--cpu-limit: this platform does not report CPU time; use --time-limit"));
     }
-    let mut scenarios = load(&args.scenarios, &args.cases.names, registry)?;
+    let mut scenarios = load_with_aim(&args.scenarios, &args.cases.names, &args.aim, registry)?;
+    set_demand(&mut scenarios, &args.demand);
     set_mode(&mut scenarios, args.selection.deterministic)?;
     keep_cases(&mut scenarios, &args.cases.names)?;
     require(&scenarios, Feature::Campaign)?;
@@ -65,7 +66,7 @@ pub fn campaign(args: &CampaignArgs, registry: &Registry) -> Result<Exit, UsageE
     let plan = &CampaignPlan::of(&blocks);
     let programs = &named_programs(&scenarios);
     let worked = CampaignFolder::open(&args.out, plan, shard, programs, |folder| {
-        let mut output = Output::default();
+        let mut output = Output::in_format(args.format);
         for scenario in &scenarios {
             output.print(&describe(scenario, &campaign));
         }
@@ -128,6 +129,7 @@ impl Session<'_> {
         let out = &self.args.out;
         let page = write::write_report(out, &summary.report, |file| merged.write(file));
         let page = page.map_err(wrong)?;
+        output.print_records(out)?;
         output.print(&format!("\n{}", table::render_in(&summary.report, out, screen())));
         output.print(&self.real.note_lines());
         // After the report: it takes time, and it may fail.

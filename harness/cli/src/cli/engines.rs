@@ -1,6 +1,7 @@
 //! Engines that people install: a scenario runs under each that `--engine` names. What is missing
 //! for that is reported before the first run, all at once.
 
+use super::args::Aim;
 use super::output::{UsageError, wrong};
 use super::selection;
 use aftermath_core::Registry;
@@ -15,9 +16,13 @@ pub fn load(
     paths: &[PathBuf],
     cases: &[String],
     engines: &[String],
+    aim: &Aim,
     registry: &Registry,
 ) -> Result<Vec<Scenario>, UsageError> {
-    let own = selection::load(paths, cases, registry)?;
+    if aim.aimed && !engines.is_empty() {
+        return Err(wrong("an engine has no aimed search; omit --aimed or --engine"));
+    }
+    let own = selection::load_with_aim(paths, cases, aim, registry)?;
     if engines.is_empty() {
         return Ok(own);
     }

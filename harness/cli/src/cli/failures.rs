@@ -14,7 +14,7 @@ use aftermath_record::timeline::Timeline;
 use aftermath_record::words::plural;
 use aftermath_runner::explore::campaign::Block;
 use aftermath_runner::explore::cluster_search::aimed_cluster;
-use aftermath_runner::judge::record::{RunId, line_about, path_word};
+use aftermath_runner::judge::record::{RunId, demand_of, line_about, path_word};
 use aftermath_runner::shrink::input_noun;
 use aftermath_scenario::config::{AnyCase, Scenario};
 use aftermath_terminal::explain::in_full;
@@ -106,7 +106,8 @@ pub fn write(
                 told
             } else if let Some(file) = own_scenario(dir, record, block) {
                 let program = block.scenario.registry.program();
-                format!("shrink: {program} shrink {}", path_word(&file.to_string_lossy()))
+                let file = path_word(&file.to_string_lossy());
+                format!("shrink: {program} shrink {file}{}", demand_of(block.scenario))
             } else {
                 let id = RunId { seed: record.run.seed, stratum: record.run.stratum };
                 format!("shrink: {}", line_about("shrink", (block.scenario, block.case), id))

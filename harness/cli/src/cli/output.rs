@@ -2,12 +2,15 @@
 
 use super::args::Format;
 use super::exit::Exit;
+use crate::records::CampaignPlan;
 use aftermath_record::words::plural;
 use aftermath_runner::explore::campaign::Disagreement;
 use aftermath_runner::explore::real_runs::RealRuns;
 use aftermath_terminal::screen::Screen;
 use std::fmt::Display;
-use std::io::{self, ErrorKind, Write};
+use std::fs::File;
+use std::io::{self, BufRead, BufReader, ErrorKind, Write};
+use std::path::Path;
 use terminal_size::{Height, Width, terminal_size_of};
 
 /// A narrower terminal is treated as one of this width.
@@ -20,11 +23,36 @@ pub struct Output {
     gone: bool,
     /// It could not be written, and the user has been told.
     failed: bool,
+    /// It is for a program, so what is written for people is left out.
+    is_json: bool,
 }
 
 impl Output {
-    /// Prints a result, wrapped to the width of the terminal.
+    pub fn in_format(format: Format) -> Output {
+        Output { is_json: format == Format::Json, ..Output::default() }
+    }
+
+    /// Prints the records in the folder of a report, if the format is JSON.
+    pub fn print_records(&mut self, folder: &Path) -> Result<(), UsageError> {
+        if !self.is_json {
+            return Ok(());
+        }
+        let path = folder.join("records.jsonl");
+        let unreadable = |error| wrong(format!("cannot read {}: {error}", path.display()));
+        for line in BufReader::new(File::open(&path).map_err(unreadable)?).lines() {
+            let line = line.map_err(unreadable)?;
+            if CampaignPlan::read(&line).is_none() {
+                self.print_verbatim(&(line + "\n"));
+            }
+        }
+        Ok(())
+    }
+
+    /// Prints a result for people, wrapped to the width of the terminal.
     pub fn print(&mut self, text: &str) {
+        if self.is_json {
+            return;
+        }
         self.print_verbatim(&fitted(escaped(text, is_coloured()), terminal_size_of(io::stdout())));
     }
 

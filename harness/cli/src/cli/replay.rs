@@ -55,8 +55,13 @@ pub fn replay(args: &ReplayArgs, registry: &Registry, version: &str) -> Result<E
     }
     reject_unused_options(args)?;
     let path = std::slice::from_ref(&args.run.scenario);
-    let mut scenarios =
-        engines::load(path, args.run.case.as_slice(), args.engine.as_slice(), registry)?;
+    let mut scenarios = engines::load(
+        path,
+        args.run.case.as_slice(),
+        args.engine.as_slice(),
+        &args.run.aim,
+        registry,
+    )?;
     set_mode(&mut scenarios, args.run.deterministic)?;
     scenarios[0].demanded = args.demand.guarantee;
     if let Some(file) = &args.charges {

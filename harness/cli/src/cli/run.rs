@@ -4,7 +4,7 @@ use super::args::{Format, RunArgs};
 use super::exit::Exit;
 use super::folder::Folder;
 use super::output::{Output, UsageError, check_real_runs, complain, disagree, screen, wrong};
-use super::selection::{NO_CASE, describe, keep_cases, known, set_mode};
+use super::selection::{NO_CASE, describe, keep_cases, known, set_demand, set_mode};
 use super::{engines, interrupt, progress, self_test};
 use aftermath_core::Registry;
 use aftermath_record::evidence::Unproven;
@@ -25,10 +25,11 @@ const REPEATED_MAX: u64 = 1_000_000;
 
 /// Runs scenarios, prints the tables and writes the report.
 pub fn run(args: &RunArgs, registry: &Registry) -> Result<Exit, UsageError> {
-    let mut scenarios = engines::load(&args.scenarios, &args.cases.names, &args.engine, registry)?;
+    let mut scenarios =
+        engines::load(&args.scenarios, &args.cases.names, &args.engine, &args.aim, registry)?;
     set_mode(&mut scenarios, args.selection.deterministic)?;
     keep_cases(&mut scenarios, &args.cases.names)?;
-    scenarios.iter_mut().for_each(|scenario| scenario.demanded = args.demand.guarantee);
+    set_demand(&mut scenarios, &args.demand);
     known(&args.selection.strategies.names, &scenarios, registry)?;
     if args.self_test {
         return self_test::run(&scenarios);

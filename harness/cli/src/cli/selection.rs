@@ -1,6 +1,6 @@
 //! The scenarios, cases and seeds that a command runs.
 
-use super::args::{Command, Selection};
+use super::args::{Aim, Command, Demand, Selection};
 use super::output::{UsageError, complain, wrong};
 use crate::pick::is_application;
 use aftermath_core::Registry;
@@ -74,6 +74,30 @@ pub fn load(
         }
     }
     if problems.is_empty() { Ok(scenarios) } else { Err(UsageError(problems)) }
+}
+
+/// As [`load`], with `--aimed` if that is given.
+pub fn load_with_aim(
+    paths: &[PathBuf],
+    cases: &[String],
+    aim: &Aim,
+    registry: &Registry,
+) -> Result<Vec<Scenario>, UsageError> {
+    let own = load(paths, cases, registry)?;
+    if !aim.aimed {
+        return Ok(own);
+    }
+    let aimed = paths.iter().map(|path| scenario::load_aimed(path, registry, cases));
+    aimed
+        .collect::<Result<_, _>>()
+        .map_err(|errors| UsageError(format!("with --aimed:\n{errors}\n")))
+}
+
+/// Applies `--guarantee`.
+pub fn set_demand(scenarios: &mut [Scenario], demand: &Demand) {
+    for scenario in scenarios {
+        scenario.demanded = demand.guarantee;
+    }
 }
 
 /// Applies `--deterministic`.

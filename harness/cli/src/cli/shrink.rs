@@ -5,7 +5,7 @@ use super::choose::choose;
 use super::exit::Exit;
 use super::folder::Folder;
 use super::output::{Output, UsageError, complain, wrong};
-use super::selection::{load, require, set_mode};
+use super::selection::{load_with_aim, require, set_demand, set_mode};
 use super::{archive, interrupt, progress};
 use crate::shrink::{Limits, ShrinkError, Shrunk, Size, shrink as search};
 use aftermath_core::Registry;
@@ -23,13 +23,23 @@ use std::sync::atomic::Ordering;
 
 /// Shrinks one run, and writes the smallest scenario.
 pub fn shrink(args: &ShrinkArgs, registry: &Registry, version: &str) -> Result<Exit, UsageError> {
-    let mut scenarios =
-        load(std::slice::from_ref(&args.run.scenario), args.run.case.as_slice(), registry)?;
+    let mut scenarios = load_with_aim(
+        std::slice::from_ref(&args.run.scenario),
+        args.run.case.as_slice(),
+        &args.run.aim,
+        registry,
+    )?;
+    set_demand(&mut scenarios, &args.demand);
     set_mode(&mut scenarios, args.run.deterministic)?;
     require(&scenarios, Feature::Shrink)?;
     let scenario = &scenarios[0];
     let (case, id) = choose(scenario, &args.run)?;
     if let Some(file) = &args.archive.file {
+        if args.demand.guarantee.is_some() {
+            return Err(wrong(
+                "an archive cannot keep --guarantee; write `guarantee` in the scenario",
+            ));
+        }
         archive::check(case, file)?;
     }
     let path = args.out.clone().unwrap_or_else(|| default_path(&args.run.scenario));

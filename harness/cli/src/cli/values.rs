@@ -123,6 +123,18 @@ pub fn one_of<T: Copy + Send + Sync + 'static>(
     })
 }
 
+/// One seed, or a range that has only one.
+pub fn one_seed(text: &str) -> Result<u64, String> {
+    if !text.contains("..") {
+        return seed(text);
+    }
+    let range = seeds(text)?;
+    if range.end.checked_sub(range.start) != Some(1) {
+        return Err("a sweep has one seed; make a sweep with its own --out for each".to_string());
+    }
+    Ok(range.start)
+}
+
 /// The name of a guarantee.
 pub fn guarantees() -> impl TypedValueParser<Value = Claims> {
     one_of(Claims::ALL.map(|claims| (claims.name(), claims)).to_vec())

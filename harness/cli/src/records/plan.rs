@@ -29,6 +29,9 @@ pub struct PlannedScenario {
     /// Whether all cases are clusters in virtual time, as `--deterministic` makes them.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     deterministic: bool,
+    /// The options `--aimed` and `--guarantee`, as far as they were given.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    options: Vec<String>,
     cases: Vec<PlannedCase>,
 }
 
@@ -73,6 +76,7 @@ impl CampaignPlan {
                 strata: block.strata,
                 expected: Expected::of(block.case),
             });
+            let demand = scenario.demanded.map(|claims| format!("--guarantee {}", claims.name()));
             PlannedScenario {
                 name: scenario.name.clone(),
                 path: scenario.path.clone(),
@@ -80,6 +84,9 @@ impl CampaignPlan {
                 seeds: (seeds.start, seeds.end),
                 world: worlds.name().to_string(),
                 deterministic: blocks.iter().all(|block| block.case.is_deterministic_cluster()),
+                options: Vec::from_iter(
+                    scenario.is_aimed.then(|| "--aimed".to_string()).into_iter().chain(demand),
+                ),
                 cases: cases.collect(),
             }
         });
@@ -122,7 +129,11 @@ impl CampaignPlan {
     pub fn conflict(&self, other: &CampaignPlan) -> Option<String> {
         let same = |here: &PlannedScenario| {
             let there = other.scenarios.iter().find(|there| there.name == here.name);
-            there.is_none_or(|there| there.content == here.content && self.program == other.program)
+            there.is_none_or(|there| {
+                there.content == here.content
+                    && there.options == here.options
+                    && self.program == other.program
+            })
         };
         let PlannedScenario { name, .. } = self.scenarios.iter().find(|here| !same(here))?;
         Some(if self.program == other.program {
@@ -165,8 +176,17 @@ impl CampaignPlan {
     fn facts(&self) -> BTreeMap<String, String> {
         let mut facts = BTreeMap::from([("version of aftermath".into(), self.program.clone())]);
         for scenario in &self.scenarios {
-            let PlannedScenario { name, path, content, seeds, world, deterministic, cases } =
-                scenario;
+            let PlannedScenario {
+                name,
+                path,
+                content,
+                seeds,
+                world,
+                deterministic,
+                options,
+                cases,
+            } = scenario;
+            facts.extend(options.iter().map(|it| (format!("{it} for {name}"), String::new())));
             if *deterministic {
                 facts.insert(format!("--deterministic for {name}"), String::new());
             }

@@ -1,7 +1,7 @@
 //! Workloads on real processes. A run may not repeat, so each is written to its own folder as soon
 //! as it ends. Runs are slow, so a set-up that fails is not tried again for every seed.
 
-use crate::judge::record::{RunId, path_word};
+use crate::judge::record::{RunId, demand_of, path_word};
 use crate::plan::settled_service;
 use crate::subject::masking::mask_file;
 use crate::subject::workload::{WorkloadRun, WorkloadSubject};
@@ -157,9 +157,7 @@ impl RealRuns {
         if let (Origin::Search, Some(folder)) = (origin, &folder) {
             let file = path_word(&folder.join(SCENARIO).to_string_lossy());
             run.record.replay = format!("{} replay {file}", subject.scenario.registry.program());
-            if let Some(demanded) = subject.scenario.demanded {
-                run.record.replay += &format!(" --guarantee {}", demanded.name());
-            }
+            run.record.replay += &demand_of(subject.scenario);
         }
         self.name_charges(&mut run.record);
         self.write_in(subject, id, |folder| write(folder, subject, &run, origin));

@@ -3,7 +3,7 @@
 
 use crate::subject::Size;
 use aftermath_record::record::{Record, Status, Time};
-use aftermath_record::words::{capital, milliseconds, plural};
+use aftermath_record::words::{capital, guarantee, milliseconds, plural};
 use aftermath_scenario::config::Expect;
 use aftermath_scenario::write_expect;
 use aftermath_terminal::explain::explain;
@@ -59,6 +59,10 @@ pub fn explanation(found: &Origin, record: &Record, description: Description) ->
     paragraph(description.events);
     paragraph(outcome(record));
     paragraph(origin(found));
+    if let Some(demanded) = record.missed_demand() {
+        let name = guarantee(&demanded).replace(' ', "-");
+        paragraph(vec![format!("Run this file with `--guarantee {name}`, as the shrunk run was.")]);
+    }
     // A file has one `expect` line.
     let place = match write_expect(found.expect) {
         Some(_) => "replace the `expect` line with this one",

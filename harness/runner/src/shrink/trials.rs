@@ -4,8 +4,9 @@
 use super::explanation::Description;
 use super::{Limits, ShrinkError};
 use crate::judge::record::RunId;
-use crate::judge::signature::Signature;
+use crate::judge::signature::{Signature, broken_claims};
 use crate::subject::{JudgedRun, Size, Subject};
+use aftermath_record::grounds::Property;
 use aftermath_record::record::{Record, Status};
 use aftermath_scenario::config::{Expect, Scenario};
 use aftermath_scenario::{Diagnostics, Heading};
@@ -41,6 +42,8 @@ pub struct Trials<'a> {
     /// An anomaly that it must show too. A failed node leads a signature, and without this the
     /// writes that were lost beside it could be shrunk away.
     anomaly: Option<String>,
+    /// The respect in which it must miss a demanded guarantee, which a signature does not tell.
+    missed: Option<Property>,
     /// If set, a smaller scenario must pass this control run.
     pub control: Option<Control>,
     /// If set, no scenario may be larger than this in any respect. It follows the smallest one.
@@ -74,6 +77,7 @@ impl<'a> Trials<'a> {
             expect: expect(case.expect(), &wanted),
             wanted,
             anomaly: anomalies(found).next().filter(|_| found.is_unproven()).map(str::to_owned),
+            missed: missed_first(found),
             control: None,
             size_max: None,
             best,
@@ -166,7 +170,10 @@ impl<'a> Trials<'a> {
     pub fn violation(&self, record: &Record) -> Option<Signature> {
         let shows = |wanted: &str| anomalies(record).any(|kind| kind == wanted);
         let has_anomaly = self.anomaly.as_deref().is_none_or(shows);
-        Signature::of(record).filter(|shown| has_anomaly && self.wanted.is_shown_by(shown))
+        if !has_anomaly || missed_first(record) != self.missed {
+            return None;
+        }
+        Signature::of(record).filter(|shown| self.wanted.is_shown_by(shown))
     }
 
     /// Whether the budget is used up, or the search is stopped.
@@ -198,8 +205,14 @@ impl<'a> Trials<'a> {
     /// Those of the scenario's reader.
     pub fn read(&self, text: &str) -> Result<Scenario, Diagnostics> {
         let path = self.limits.path.display().to_string();
-        aftermath_scenario::parse(text, &path, self.limits.directory(), &self.best.registry)
+        let read =
+            aftermath_scenario::parse(text, &path, self.limits.directory(), &self.best.registry)?;
+        Ok(Scenario { demanded: self.best.demanded, ..read })
     }
+}
+
+fn missed_first(record: &Record) -> Option<Property> {
+    broken_claims(&record.missed_demand()?, &record.observed).first().copied()
 }
 
 /// The kinds of anomaly by which the history of a run is broken.

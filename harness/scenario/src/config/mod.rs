@@ -40,6 +40,8 @@ pub struct Scenario {
     pub path: String,
     /// The engine that the command line has named in the place of the file's.
     pub engine: Option<String>,
+    /// Whether the command line has set `faults.swarm.aimed` in all cases.
+    pub is_aimed: bool,
     /// The strategies that it was read with.
     pub registry: Registry,
     /// A hash of its values and of the rows that it reads, in hexadecimal digits. Comments and

@@ -1,6 +1,6 @@
 //! The options and the help of `aftermath campaign`.
 
-use super::shared::{Cases, Selection};
+use super::shared::{Aim, Cases, Demand, Format, Selection};
 use crate::cli::values::{shard, time_limit};
 use crate::records::Shard;
 use std::path::PathBuf;
@@ -16,6 +16,10 @@ pub struct CampaignArgs {
     pub cases: Cases,
     #[command(flatten)]
     pub selection: Selection,
+    #[command(flatten)]
+    pub demand: Demand,
+    #[command(flatten)]
+    pub aim: Aim,
     /// Only shard I of N, counted from 1; each shard gets some seeds of every case
     #[arg(long, value_name = "I/N", value_parser = shard)]
     pub shard: Option<Shard>,
@@ -37,6 +41,9 @@ pub struct CampaignArgs {
     /// Folder of the campaign; if it exists, the campaign resumes
     #[arg(long, value_name = "DIR")]
     pub out: PathBuf,
+    /// Print tables, or one JSON line per run
+    #[arg(long, value_enum, default_value_t = Format::Human)]
+    pub format: Format,
 }
 
 /// Below `aftermath campaign --help`.

@@ -36,7 +36,7 @@ pub use report::ReportArgs;
 pub use run::RunArgs;
 pub use schema::SchemaArgs;
 pub use search::SearchArgs;
-pub use shared::{AxesArgs, Format, OneRun, Selection};
+pub use shared::{Aim, AxesArgs, Demand, Format, OneRun, Selection};
 pub use shrink::ShrinkArgs;
 pub use sweep::SweepArgs;
 

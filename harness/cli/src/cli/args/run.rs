@@ -1,6 +1,6 @@
 //! The options and the help of `aftermath run`.
 
-use super::shared::{AxesArgs, Cases, Demand, Format, Selection};
+use super::shared::{Aim, AxesArgs, Cases, Demand, Format, Selection};
 use std::path::PathBuf;
 
 #[derive(clap::Args, Debug)]
@@ -15,6 +15,8 @@ pub struct RunArgs {
     pub selection: Selection,
     #[command(flatten)]
     pub demand: Demand,
+    #[command(flatten)]
+    pub aim: Aim,
     /// Use this engine instead of the scenario's; several with commas: redis,nats
     #[arg(long, value_name = "NAME", value_delimiter = ',')]
     pub engine: Vec<String>,

@@ -35,6 +35,14 @@ pub struct Demand {
     pub guarantee: Option<Claims>,
 }
 
+// The aimed search, in place of a key in the scenario.
+#[derive(clap::Args, Debug)]
+pub struct Aim {
+    /// Aim faults at the steps that runs reach, as `aimed = true` in [faults.swarm] does
+    #[arg(long)]
+    pub aimed: bool,
+}
+
 // The runs of a command that runs each case with many seeds, and how it executes them.
 #[derive(clap::Args, Debug)]
 pub struct Selection {
@@ -83,6 +91,8 @@ pub struct OneRun {
     /// The stratum of a stratified case, or the step of a stepped fault
     #[arg(long, value_name = "N")]
     pub stratum: Option<u32>,
+    #[command(flatten)]
+    pub aim: Aim,
     #[arg(long, help = DETERMINISTIC)]
     pub deterministic: bool,
 }

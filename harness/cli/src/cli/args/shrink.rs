@@ -1,7 +1,7 @@
 //! The options and the help of `aftermath shrink`.
 
 use super::archive::WriteArchive;
-use super::shared::OneRun;
+use super::shared::{Demand, OneRun};
 use std::path::PathBuf;
 
 #[derive(clap::Args, Debug)]
@@ -9,6 +9,8 @@ use std::path::PathBuf;
 pub struct ShrinkArgs {
     #[command(flatten)]
     pub run: OneRun,
+    #[command(flatten)]
+    pub demand: Demand,
     /// Maximum number of runs
     #[arg(long, value_name = "N", default_value_t = 500)]
     #[arg(value_parser = clap::value_parser!(u32).range(1..))]

@@ -1,7 +1,7 @@
 //! The options and the help of `aftermath sweep`.
 
-use super::shared::{Cases, DETERMINISTIC, Strategies};
-use crate::cli::values::{at_least_one, jobs, seed, shard, swept_faults};
+use super::shared::{Cases, DETERMINISTIC, Demand, Format, Strategies};
+use crate::cli::values::{at_least_one, jobs, one_seed, shard, swept_faults};
 use crate::records::Shard;
 use aftermath_systems::options::{parse_duration, parse_percent};
 use std::num::NonZeroUsize;
@@ -18,8 +18,10 @@ pub struct SweepArgs {
     #[command(flatten)]
     pub strategies: Strategies,
     /// The seed; default: the scenario's first
-    #[arg(long, value_name = "N", value_parser = seed)]
+    #[arg(long, visible_alias = "seeds", value_name = "N", value_parser = one_seed)]
     pub seed: Option<u64>,
+    #[command(flatten)]
+    pub demand: Demand,
     /// The kinds of failures, with commas; default: all but pause and machine-loss for an
     /// application or a cluster, process-crash and power-loss for a service, and process-crash and machine-loss for
     /// a strategy
@@ -85,6 +87,9 @@ pub struct SweepArgs {
     /// Print every row of the table
     #[arg(long)]
     pub all: bool,
+    /// Print tables, or one JSON line per run; for strategies, one per cell of the table
+    #[arg(long, value_enum, default_value_t = Format::Human)]
+    pub format: Format,
 }
 
 /// Below `aftermath sweep --help`.

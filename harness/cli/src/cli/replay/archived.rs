@@ -108,6 +108,7 @@ fn reject_choices(args: &ReplayArgs) -> Result<(), UsageError> {
         ("--case", args.run.case.is_some()),
         ("--strategy", args.run.strategy.is_some()),
         ("--stratum", args.run.stratum.is_some()),
+        ("--aimed", args.run.aim.aimed),
         ("--charges", args.charges.is_some()),
         ("--engine", args.engine.is_some()),
         ("--world", args.world.is_some()),

@@ -15,7 +15,7 @@ use aftermath_record::words::plural;
 use aftermath_reports::write;
 use aftermath_runner::dataflow::sweep::part;
 use aftermath_runner::explore::real_runs::RealRuns;
-use aftermath_runner::judge::record::{path_word, quote};
+use aftermath_runner::judge::record::{demand_of, path_word, quote};
 use aftermath_runner::threads::in_order;
 use aftermath_scenario::config::AnyCase;
 use aftermath_tables::diagnostic::suggest;
@@ -123,19 +123,20 @@ impl<'a> ClusterSweeper<'a> {
     fn replay(&self, index: usize, job: &Job, status: Status) -> Result<String, UsageError> {
         let Request { args, scenario, seed, .. } = *self.request;
         let program = scenario.registry.program();
+        let demand = demand_of(scenario);
         let sweep = &self.sweeps[index];
         if status == Status::Held || job.trials.is_empty() {
             let file = path_word(&scenario.path);
             let case = quote(sweep.case_name());
             return Ok(format!(
-                "{program} sweep {file} --case {case} --seed {seed} --deterministic"
+                "{program} sweep {file} --case {case} --seed {seed} --deterministic{demand}"
             ));
         }
         let directory = args.out.join("points");
         let _folder = Folder::make(&directory)?;
         let path = directory.join(format!("{}-{}.toml", index + 1, job.stratum));
         write_scenario(&path, &sweep.to_toml(&job.trials, &directory))?;
-        Ok(format!("{program} replay {}", path_word(&path.to_string_lossy())))
+        Ok(format!("{program} replay {}{demand}", path_word(&path.to_string_lossy())))
     }
 
     /// The runs with one fault that `--limit` and `--shard` leave.
@@ -258,6 +259,7 @@ impl Sweeper for ClusterSweeper<'_> {
             let lines =
                 |file: &mut dyn Write| file.write_all(records_jsonl(&self.records).as_bytes());
             let page = write::write_report(out, &report, lines).map_err(wrong)?;
+            output.print_records(out)?;
             output.print(&format!("\nreport: {}\n", page.display()));
         }
         check_real_runs(&self.folders)?;

@@ -13,7 +13,7 @@ use super::exit::Exit;
 use super::folder::Folder;
 use super::interrupt;
 use super::output::{Output, UsageError, complain, wrong};
-use super::selection::{CaseFilter, jobs, known, load, require, set_mode};
+use super::selection::{CaseFilter, jobs, known, load, require, set_demand, set_mode};
 use super::values::FAULTS_OF_CLUSTERS;
 use crate::records::Shard;
 use aftermath_core::Registry;
@@ -87,6 +87,7 @@ pub fn sweep(args: &SweepArgs, registry: &Registry) -> Result<Exit, UsageError> 
     }
     let mut scenarios = load(std::slice::from_ref(&args.scenario), &args.cases.names, registry)?;
     set_mode(&mut scenarios, args.deterministic)?;
+    set_demand(&mut scenarios, &args.demand);
     known(&args.strategies.names, &scenarios, registry)?;
     require(&scenarios, Feature::Sweep)?;
     let scenario = &scenarios[0];
@@ -116,7 +117,7 @@ pub fn sweep(args: &SweepArgs, registry: &Registry) -> Result<Exit, UsageError> 
         complain(&format!("nothing ran: the scenario has no case under these {selected}\n"));
         return Ok(Exit::NothingRan);
     }
-    sweep_cases(sweeper.as_mut(), jobs(args.jobs))
+    sweep_cases(sweeper.as_mut(), jobs(args.jobs), Output::in_format(args.format))
 }
 
 /// The first option that was given and that only the sweep of a cluster has.
@@ -149,12 +150,11 @@ fn down_ns(option: &str, value: Option<Nanos>) -> Result<Option<Nanos>, String> 
 }
 
 /// Sweeps one case after the other, until all are done or the user interrupts.
-fn sweep_cases(sweeper: &mut dyn Sweeper, jobs: usize) -> Result<Exit, UsageError> {
+fn sweep_cases(sweeper: &mut dyn Sweeper, jobs: usize, output: Output) -> Result<Exit, UsageError> {
     // Ctrl-C must find a handler once the folders exist.
     let stop = interrupt::listen();
     let _folders = sweeper.make_folders()?;
-    let mut session =
-        Session { jobs, stop, bar: sweeper.progress_bar(), output: Output::default() };
+    let mut session = Session { jobs, stop, bar: sweeper.progress_bar(), output };
     sweeper.plan(&mut session);
     let mut completed = 0;
     for index in 0..sweeper.case_count() {

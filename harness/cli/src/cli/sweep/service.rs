@@ -17,7 +17,7 @@ use aftermath_reports::sweep::rows_max;
 use aftermath_reports::write;
 use aftermath_runner::explore::crash_points::DOWN_NS;
 use aftermath_runner::judge::judgement::{CaseVerdict, Expected};
-use aftermath_runner::judge::record::path_word;
+use aftermath_runner::judge::record::{demand_of, path_word};
 use aftermath_scenario::config::{AnyCase, ServiceCase};
 use aftermath_systems::claim::FaultKind;
 use aftermath_systems::options::format_duration;
@@ -113,6 +113,7 @@ impl Sweeper for ServiceSweeper<'_> {
         output.print(&table::render_in(&report, out, screen()));
         let lines = |file: &mut dyn Write| file.write_all(records_jsonl(&self.records).as_bytes());
         let page = write::write_report(out, &report, lines).map_err(wrong)?;
+        output.print_records(out)?;
         output.print(&format!("\nreport: {}\n", page.display()));
         if is_interrupted {
             let done = self.records.len();
@@ -180,6 +181,7 @@ fn write_replays(
 ) -> Result<(), UsageError> {
     let Request { args, scenario, .. } = *request;
     let program = scenario.registry.program();
+    let demand = demand_of(scenario);
     let directory = &args.out.join("points");
     let file = path_word(&scenario.path);
     let mut down =
@@ -190,14 +192,14 @@ fn write_replays(
     }
     for record in records {
         let nth = record.run.stratum.unwrap_or(0) as usize;
-        record.replay = format!("{program} sweep {file} --seed {}{down}", record.run.seed);
+        record.replay = format!("{program} sweep {file} --seed {}{down}{demand}", record.run.seed);
         if record.status != Status::Broken && !record.casts_doubt() {
             continue;
         }
         let _folder = Folder::make(directory)?;
         let path = directory.join(format!("{}-{nth}.toml", index + 1));
         write_scenario(&path, &sweep.to_toml(nth, directory))?;
-        record.replay = format!("{program} replay {}", path_word(&path.to_string_lossy()));
+        record.replay = format!("{program} replay {}{demand}", path_word(&path.to_string_lossy()));
     }
     Ok(())
 }

@@ -1,7 +1,7 @@
 //! The sweep of strategies: a failure at every protocol point, summed up in a table and a heat map.
 
 use super::{Request, Session, Sweeper, fault_kinds, write_scenario};
-use crate::cli::args::SweepArgs;
+use crate::cli::args::{Format, SweepArgs};
 use crate::cli::exit::Exit;
 use crate::cli::folder::Folder;
 use crate::cli::output::{Output, UsageError, complain, screen, wrong};
@@ -9,13 +9,16 @@ use crate::cli::progress;
 use crate::sweep::cells_of;
 use aftermath_core::faults;
 use aftermath_core::seed::Seed;
+use aftermath_record::grounds::Property;
+use aftermath_record::record::{Guarantee, Status};
 use aftermath_record::words::{distinct, plural};
 use aftermath_reports::sweep::{SweepCell, rows_max, table};
 use aftermath_reports::write::write_sweep;
 use aftermath_runner::dataflow::drawn::drawn_case;
 use aftermath_runner::dataflow::plan::RunPlan;
 use aftermath_runner::dataflow::sweep::{Faults, Lengths, Sweep, Swept, SweptRun, part, written};
-use aftermath_runner::judge::record::path_word;
+use aftermath_runner::judge::record::{demand_of, path_word};
+use aftermath_runner::judge::signature::broken_claims;
 use aftermath_runner::plan::settled;
 use aftermath_scenario::config::{AnyCase, Case, Expect, FaultConfig};
 use aftermath_scenario::{Heading, write_faults};
@@ -72,7 +75,10 @@ impl Sweeper for StrategySweeper<'_> {
         };
         sweep.check_size().map_err(wrong)?;
         let shard = self.request.shard();
-        let swept = sweep.run_shard(&self.faults, shard, session.stop, &|| session.bar.inc(1));
+        let mut swept = sweep.run_shard(&self.faults, shard, session.stop, &|| session.bar.inc(1));
+        if let Some(demanded) = args.demand.guarantee {
+            self.is_inconclusive |= apply_demand(&mut swept, &demanded.guarantee());
+        }
         session.print(&account(&sweep, &self.faults, &swept));
         if let Some(shard) = args.shard {
             session.print(&format!("  these are the runs of shard {shard} only\n"));
@@ -91,6 +97,13 @@ impl Sweeper for StrategySweeper<'_> {
             bar.position() as f64 / seconds
         ));
         self.print_tables(output);
+        if args.format == Format::Json {
+            for cell in &self.cells {
+                output.print_verbatim(
+                    &(serde_json::to_string(cell).expect("it is plain data") + "\n"),
+                );
+            }
+        }
         write_sweep(&args.out, &scenario.name, &self.cells).map_err(wrong)?;
         output.print(&format!("\nheat map: {}\n", args.out.join("sweep.svg").display()));
         if self.unreached > 0 || !self.disagreements.is_empty() {
@@ -168,7 +181,11 @@ impl<'a> StrategySweeper<'a> {
                 let path = args.out.join("points").join(format!("{label}-{number}.toml"));
                 write_replay(sweep, swept, faults(&swept.found[nth]), &path)?;
                 let path = path_word(&path.to_string_lossy());
-                cell.replay = Some(format!("{} run {path}", scenario.registry.program()));
+                cell.replay = Some(format!(
+                    "{} run {path}{}",
+                    scenario.registry.program(),
+                    demand_of(scenario)
+                ));
             }
             self.cells.push(cell);
         }
@@ -192,6 +209,24 @@ impl<'a> StrategySweeper<'a> {
             }
         }
     }
+}
+
+/// Breaks the runs that show less than `--guarantee` demands. Returns whether one lacks the evidence
+/// to show that guarantee.
+fn apply_demand(swept: &mut Swept, demanded: &Guarantee) -> bool {
+    let mut is_any_in_doubt = false;
+    for verdict in swept.found.iter_mut().filter_map(|found| found.verdict.as_mut()) {
+        let missed = broken_claims(demanded, &verdict.observed);
+        let is_in_doubt = verdict.unproven.is_some_and(|gap| gap.may_hide_a_violation());
+        // A missing output may still come, but a duplicate stays.
+        if missed.contains(&Property::Duplicates) || (!missed.is_empty() && !is_in_doubt) {
+            verdict.status = Status::Broken;
+        } else if is_in_doubt && verdict.status != Status::Broken {
+            verdict.status = Status::Inconclusive;
+            is_any_in_doubt = true;
+        }
+    }
+    is_any_in_doubt
 }
 
 /// The kinds of failures to inject.
