@@ -19,6 +19,10 @@ MARK = re.compile(r"<!-- (\w+): (.+) -->")
 KNOWN_MARKS = {"file", "shows", "check", "example"}
 # Commands and paths that the user copies must stay whole, so they may exceed the terminal's width.
 COPIED = re.compile(r"\s*(replay: |# )?(aftermath |mine |RUST_LOG=|expect = |report: |--> |/\S+$)")
+# A command that the program suggests has a line of its own, or stands between backticks.
+SUGGESTED = re.compile(r"(?m)^\s*(?:replay: |shrink: |# )?(aftermath \w+ \S.*)$|`(aftermath \w+\s[^`]*)`")
+# Such a command may find a violation or lack evidence. It must be no mistake, and must run something.
+SUGGESTED_CODES = {0, 1, 3}
 EXIT_CODE = re.compile(r"#.*exit code (\d+)$")
 SHELL_LANGUAGES = {"sh", "bash", "shell", "console"}
 ANY = "…"
@@ -109,8 +113,10 @@ def is_like(found: str, shown: list[str]) -> bool:
 class Terminal:
     """A shell at 80 columns in a fresh folder, with the programs under test on its PATH."""
 
-    def __init__(self, scratch: Path, programs: dict[str, Path]) -> None:
+    def __init__(self, scratch: Path, programs: dict[str, Path], follows_advice: bool = False) -> None:
         self.scratch = scratch
+        self.follows_advice = follows_advice
+        self.followed: set[str] = set()
         for name in ["bin", "work", "tmp"]:
             (scratch / name).mkdir()
         for name, program in programs.items():
@@ -153,6 +159,22 @@ class Terminal:
         for line in ran.stdout.splitlines():
             if len(line) > 80 and not COPIED.match(line) and str(self.scratch) not in line:
                 raise Mismatch(f"`{command.text}` prints more than 80 columns:\n{line}")
+        if self.follows_advice and "--help" not in command.text:
+            self.follow_advice(command, ran.stdout)
+
+    def follow_advice(self, command: Command, printed: str) -> None:
+        """Runs each suggested command as it is printed, in a copy of the folder."""
+        for match in SUGGESTED.finditer(printed):
+            suggested = match[1] or " ".join(match[2].split())
+            if suggested in self.followed:
+                continue
+            self.followed.add(suggested)
+            ran = self.execute(f'(copy=$(mktemp -d); cp -a . "$copy"; cd "$copy"; {suggested}\n)')
+            if ran.returncode not in SUGGESTED_CODES:
+                raise Mismatch(
+                    f"`{command.text}` suggests `{suggested}`, which exits with "
+                    f"{ran.returncode}:\n{ran.stdout}"
+                )
 
 
 def check_block(block: Block, terminal: Terminal, is_wide: bool) -> int:
@@ -198,7 +220,7 @@ def check_page(page: Path, programs: dict[str, Path], is_wide: bool) -> tuple[in
     ran = 0
     failed = 0
     with tempfile.TemporaryDirectory(ignore_cleanup_errors=True) as scratch:
-        terminal = Terminal(Path(scratch), programs)
+        terminal = Terminal(Path(scratch), programs, follows_advice=is_wide)
         for block in blocks:
             try:
                 ran += check_block(block, terminal, is_wide)
@@ -213,7 +235,9 @@ def main() -> None:
     parser.add_argument("aftermath", type=Path, help="the program")
     parser.add_argument("pages", type=Path, nargs="*", help="default: the README and all of docs/")
     parser.add_argument("--mine", type=Path, help="the program of the example crate resend-all")
-    parser.add_argument("--wide", action="store_true", help="also run the blocks marked `wide`")
+    parser.add_argument(
+        "--wide", action="store_true", help="also run the blocks marked `wide`, and suggested commands"
+    )
     options = parser.parse_args()
     programs = {"aftermath": options.aftermath} | ({"mine": options.mine} if options.mine else {})
     pages = options.pages or [ROOT / "README.md", *sorted((ROOT / "docs").rglob("*.md"))]
