@@ -272,22 +272,20 @@ fn shell(checkout: &support::Scratch, script: &str) -> std::process::Command {
 /// The table that the README opens with, from the one that the main example prints.
 #[cfg(unix)]
 fn first_table(printed: &str) -> String {
-    let mut table = "| Strategy | Lost | Duplicates | Recovery time | Extra traffic |\n\
-                     |---|--:|--:|--:|--:|\n"
-        .to_owned();
-    let lines = printed.lines().skip_while(|line| !line.ends_with("recovery  overhead")).skip(1);
-    for line in lines.take_while(|line| !line.is_empty()) {
+    let heading = printed.lines().position(|line| line.ends_with("recovery  overhead"));
+    let heading = heading.unwrap_or_else(|| panic!("the columns have changed:\n{printed}"));
+    let lines = printed.lines().skip(heading).take_while(|line| !line.is_empty());
+    let mut table = String::new();
+    for line in lines {
         let cells: Vec<&str> =
             line.split("  ").map(str::trim).filter(|cell| !cell.is_empty()).collect();
-        let [strategy, lost, duplicates, _wrong, _downtime, recovery, overhead] = cells[..] else {
-            panic!("the columns have changed:\n{printed}");
-        };
-        let name = match strategy {
-            "amnesia" => "none".to_owned(),
-            "checkpoint-rollback" => strategy.to_owned(),
-            _ => strategy.replace('-', " "),
-        };
-        table += &format!("| {name} | {lost} | {duplicates} | {recovery} | {overhead} |\n");
+        let row = cells.join(" | ");
+        if table.is_empty() {
+            // The terminal has no heading above the names of the strategies.
+            table += &format!("| strategy | {row} |\n|---|{}\n", "--:|".repeat(cells.len()));
+        } else {
+            table += &format!("| {row} |\n");
+        }
     }
     table + "\n"
 }
