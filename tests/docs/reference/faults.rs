@@ -231,15 +231,15 @@ const ON_CLUSTERS: &[(&str, &str)] = &[
     ),
     (
         "preemption",
-        "In virtual time only. Threads [are stalled at random](../real-faults.md) at system calls, and the others go on.",
+        "In virtual time only. Threads [are stalled at random](../cluster-faults.md#stalls-and-delays) at system calls, and the others go on.",
     ),
     (
         "thread-stall",
-        "In virtual time only. [One thread](../real-faults.md) is held up after a call, and the others go on.",
+        "In virtual time only. [One thread](../cluster-faults.md#stalls-and-delays) is held up after a call, and the others go on.",
     ),
     (
         "message-delay",
-        "In virtual time only. [One message](../real-faults.md) arrives later by `for`, and other connections go on.",
+        "In virtual time only. [One message](../cluster-faults.md#stalls-and-delays) arrives later by `for`, and other connections go on.",
     ),
     (
         "lost-request",
