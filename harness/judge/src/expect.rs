@@ -30,14 +30,19 @@ pub fn check_run(case: AnyCase, record: &Record, status: Status) -> Vec<Check> {
             Check { measured: unfinished(*quantity, record).unwrap_or(check.measured), ..check }
         })
         .collect();
-    checks.extend(check_observed(case, record).filter(|_| !is_open));
+    if !is_open {
+        checks.extend(check_observed(case, record));
+    }
     checks
 }
 
 /// What a run shows of a recovery time that it could not measure, if it also shows why.
 fn unfinished(quantity: Quantity, record: &Record) -> Option<String> {
     let is_recovery_time = matches!(quantity, Quantity::NormalAgain | Quantity::CaughtUp);
-    let Some(Number::MoreThan(bound)) = quantity.read(record).filter(|_| is_recovery_time) else {
+    if !is_recovery_time {
+        return None;
+    }
+    let Some(Number::MoreThan(bound)) = quantity.read(record) else {
         return None;
     };
     let bound = words::time(bound as f64);
@@ -113,7 +118,9 @@ fn check_history(case: AnyCase, record: &Record, status: Status) -> Vec<Check> {
             checks.push(limit.check_number(*quantity, &expected, number));
         }
     }
-    checks.extend(check_observed(case, record).filter(|_| !is_partial));
+    if !is_partial {
+        checks.extend(check_observed(case, record));
+    }
     checks
 }
 

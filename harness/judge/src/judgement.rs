@@ -72,7 +72,7 @@ impl Number {
         };
         // A limit must hold in all runs, so a run without the number breaks it.
         let missing = runs - spread.n;
-        let value = value.filter(|_| missing == 0);
+        let value = if missing == 0 { value } else { None };
         let what = format!("{over} {}", self.quantity.name());
         let mut check = self.limit.check(&what, self.quantity, &self.expected, value);
         if missing > 0 {

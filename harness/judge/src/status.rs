@@ -190,7 +190,7 @@ impl Findings {
             return Decision::unjudged(Unproven::RecoveryUntested, why, true);
         }
         let mut grounds = Grounds { cut_short: cut.is_some(), ..Grounds::default() };
-        let expected = expected.filter(|_| cut.is_none());
+        let expected = if cut.is_some() { None } else { expected };
         let (gaps, mut missing): (Vec<_>, Vec<_>) = self.evidence.missing().into_iter().unzip();
         let doubt = gaps.iter().copied().find(|gap| gap.may_hide_a_violation());
         let is_covered = matches!(self.claimed, Claimed::Guarantee(_));

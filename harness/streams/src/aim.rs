@@ -137,7 +137,10 @@ fn examine(case: &Comparison, faults: &[FaultConfig], swarm: &Swarm) -> Finding 
     let is_judged = is_covered && unproven.is_none();
     let injected: Option<Vec<AimedFault>> =
         faults.iter().map(|fault| as_injected(case, fault)).collect();
-    injected.filter(|_| is_judged).map_or(Finding::Useless, Finding::Useful)
+    match injected {
+        Some(injected) if is_judged => Finding::Useful(injected),
+        _ => Finding::Useless,
+    }
 }
 
 /// How a fault happened, if the judge takes it into account.

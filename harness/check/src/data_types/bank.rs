@@ -117,7 +117,10 @@ fn check(part: &Part, options: &CheckOptions, findings: &mut Findings) {
         if part.functions.is_acknowledged_write(operation) {
             part.keep_earliest(&mut transfer, index);
         }
-        let Some(result) = operation.result().filter(|_| operation.call.f == "read") else {
+        if operation.call.f != "read" {
+            continue;
+        }
+        let Some(result) = operation.result() else {
             continue;
         };
         let Some(balances) = balances(result) else {

@@ -157,7 +157,10 @@ impl Read {
             let is_candidate = operation.call.f == "add"
                 && !part.order.precedes(self.index, index)
                 && !(is_low && operation.is_fail());
-            let Some(amount) = operation.call.value.as_int().filter(|_| is_candidate) else {
+            if !is_candidate {
+                continue;
+            }
+            let Some(amount) = operation.call.value.as_int() else {
                 continue;
             };
             match i128::from(amount) {
@@ -175,7 +178,7 @@ impl Read {
     }
 
     fn witness(&self, suspect: Option<usize>) -> Vec<usize> {
-        let earlier_read = self.raised_by.filter(|_| self.shortfall() > 0);
+        let earlier_read = if self.shortfall() > 0 { self.raised_by } else { None };
         earlier_read.or(suspect).into_iter().chain([self.index]).collect()
     }
 

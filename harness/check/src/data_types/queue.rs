@@ -154,7 +154,7 @@ fn check(part: &Part, options: &CheckOptions, findings: &mut Findings) {
     let mut messages: BTreeMap<&Value, Message> = BTreeMap::new();
     // A final read must find the values of later operations too.
     for operation in part.since_first_final() {
-        let dequeued = operation.result().filter(|_| operation.call.f == "dequeue");
+        let dequeued = if operation.call.f == "dequeue" { operation.result() } else { None };
         messages.entry(dequeued.unwrap_or(&operation.call.value)).or_default();
     }
     let mut unwritten = Unwritten::default();

@@ -269,7 +269,9 @@ fn check_element(
     for read in misses.iter().chain(missed_by).copied() {
         // A value that is never seen again may have been lost, which the rules may allow.
         let is_stale = !options.rules.may_lose || is_seen_after(read);
-        if let Some(witness) = proof(read).filter(|_| is_stale) {
+        if let Some(witness) = proof(read)
+            && is_stale
+        {
             findings.add(STALE, 1, &part.history[read], &witness);
         }
     }

@@ -29,7 +29,7 @@ pub fn availability(load: &Load, faults: &[Fault], is_exact: bool) -> Availabili
         percentile(&load.steady_latencies(), 90).unwrap_or(0).saturating_sub(commit_interval);
     let normal_ns = gaps.normal_ns.max(3 * latency).max(if is_exact { 0 } else { REAL_STALL });
     let parts = Parts::new(load, normal_ns);
-    let first = faults.first().filter(|_| !parts.rejects_clients());
+    let first = if parts.rejects_clients() { None } else { faults.first() };
     let outages =
         first.map_or_else(Vec::new, |_| overdue(load, parts.outages(is_exact), normal_ns));
     let during = |from, until| downtime(gaps, &outages, normal_ns, (from, until));

@@ -126,8 +126,10 @@ impl<'a> Load<'a> {
         served.sort_unstable();
         let before = |at: Nanos| served.partition_point(|served| *served < at);
         let starts = (self.steady.end..last).step_by(window as usize).chain([last]);
-        let lowest = starts.map(|from| before(from + window) - before(from)).min();
-        let lowest = lowest.filter(|_| self.has_level())?;
+        let lowest = starts.map(|from| before(from + window) - before(from)).min()?;
+        if !self.has_level() {
+            return None;
+        }
         let steady_ns = (self.steady.end - self.steady.start) as f64;
         let level = self.steady_successes().count() as f64 * window as f64 / steady_ns;
         Some(((1.0 - lowest as f64 / level).max(0.0) * 1e6).round() as u64)

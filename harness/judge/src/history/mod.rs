@@ -281,7 +281,7 @@ fn measure(load: &Load, faults: &[Fault], is_exact: bool, mut outline: History) 
         steady_per_s: load.steady_per_s(),
         bytes_per_write: load.bytes_per_write(),
         clients: tally::clients(load),
-        failover: tally::failover(load).filter(|_| !is_exact),
+        failover: if is_exact { None } else { tally::failover(load) },
         ..outline
     }
 }

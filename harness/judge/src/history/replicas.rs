@@ -45,7 +45,9 @@ fn repeats(model: Model, recorded: &Recorded) -> BTreeMap<usize, u64> {
     for operation @ Operation { client, call, .. } in &recorded.history {
         if model.is_write(&call.f) && !operation.is_fail() {
             *writes.entry(&call.value).or_default() += 1;
-        } else if let Some(result) = operation.result().filter(|_| call.f == "final") {
+        } else if call.f == "final"
+            && let Some(result) = operation.result()
+        {
             last_results.insert(*client as usize, result);
         }
     }

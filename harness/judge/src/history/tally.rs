@@ -55,7 +55,10 @@ pub fn exits(load: &Load) -> Vec<NodeExits> {
 /// did, or no other node is there.
 pub fn failover(load: &Load) -> Option<bool> {
     let recorded = load.recorded;
-    let tenures = recorded.leaders.as_ref().filter(|_| recorded.nodes.len() > 1)?;
+    if recorded.nodes.len() <= 1 {
+        return None;
+    }
+    let tenures = recorded.leaders.as_ref()?;
     let takes_away = |effect| {
         matches!(
             effect,

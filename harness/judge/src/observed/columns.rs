@@ -87,9 +87,11 @@ impl<'a> Request<'a> {
         let default = Vec::from_iter(may_have_value.then(|| "value".to_string()));
         let value = if self.value.is_empty() { &default[..] } else { self.value };
         let time = self.time.unwrap_or("time");
-        let others = expected.filter(|_| !has_value).map_or(Vec::new(), |expected| {
+        let others = if !has_value && let Some(expected) = expected {
             self.shared(&expected.head, observed.map_or(&expected.head, |table| &table.head), time)
-        });
+        } else {
+            Vec::new()
+        };
         let all = [0, 1].map(|side| {
             let column = |option: &str, name: &str, is_required: bool| Column {
                 name: sides(name)[side].to_string(),

@@ -144,7 +144,10 @@ impl Differences {
         let mut newest = (0, 0);
         self.further.iter().for_each(|(_, copy)| is_further[*copy as usize] = true);
         self.observed.arrivals().filter_map(move |copy| {
-            let row = self.pairs.row_of(copy).filter(|_| !is_further[copy as usize])?;
+            let row = self.pairs.row_of(copy)?;
+            if is_further[copy as usize] {
+                return None;
+            }
             let own = (self.rank(row), row);
             newest = newest.max(own);
             (own < newest).then_some((row, copy, newest.1))

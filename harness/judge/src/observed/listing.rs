@@ -123,6 +123,8 @@ impl Listing {
 pub fn name(file: &str) -> String {
     let file = if file == STDIN { "stdin" } else { file };
     let path = Path::new(file);
-    let last = path.file_name().filter(|_| path.is_absolute());
-    last.map_or(file.to_string(), |name| name.to_string_lossy().into_owned())
+    match path.file_name() {
+        Some(name) if path.is_absolute() => name.to_string_lossy().into_owned(),
+        _ => file.to_string(),
+    }
 }

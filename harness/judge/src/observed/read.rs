@@ -84,9 +84,10 @@ impl<'a> Input<'a> {
             let more = notes.drain(NOTES_MAX..).count();
             notes.push(format!("And {more} more such warnings."));
         }
-        let mut missing = columns.value.iter().zip(&found).filter(|_| listing.len() > 0);
-        if let Some((head, (column, _))) =
-            first.zip(missing.find(|(column, found)| column.is_required && !**found))
+        let mut wanted = columns.value.iter().zip(&found);
+        if listing.len() > 0
+            && let Some(head) = first
+            && let Some((column, _)) = wanted.find(|(column, found)| column.is_required && !**found)
         {
             return Err(column.missing(&head));
         }

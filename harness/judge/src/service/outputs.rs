@@ -67,7 +67,10 @@ impl Texts {
         let is_exact = judged.capabilities().virtual_time;
         let was_sent = due.is_some_and(|due| !is_exact || due <= output.at + EARLY_NS);
         let kind = if was_sent { 0 } else { INVENTED };
-        let scheduled = due.filter(|_| was_sent).unwrap_or(output.at);
+        let scheduled = match due {
+            Some(due) if was_sent => due,
+            _ => output.at,
+        };
         // A value that differs between two reference runs cannot be compared.
         let is_unstable =
             judged.run.as_ref().is_ok_and(|run| run.unstable_values.contains(&output.input));

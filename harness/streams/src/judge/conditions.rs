@@ -28,18 +28,18 @@ pub fn conditions(case: &Comparison, observed: &Guarantee) -> Conditions {
     let timeouts = Some(failed_checkpoints::aborts(reference).count() as u64).filter(|n| *n > 0);
     // The replays of a restart loop look like an overload.
     let is_looping = without_fault.is_some() && timeouts.is_some();
-    let overload = overload(case).or_else(|| stalled(reference)).filter(|_| !is_looping);
+    let overload = if is_looping { None } else { overload(case).or_else(|| stalled(reference)) };
     // A backlog and a rollback also leave outputs to the end.
     let is_steady = without_fault.is_none() && overload.is_none() && timeouts.is_none();
     let is_bounded = observed.memory_bounded.unwrap_or_else(|| !claims_unbounded(reference));
     Conditions {
         input_too_short: false,
         notes: Vec::new(),
-        deduplicating_reader: deduplicating_reader(case).filter(|_| !observed.duplicates),
+        deduplicating_reader: if observed.duplicates { None } else { deduplicating_reader(case) },
         without_fault,
         checkpoint_timeouts: timeouts,
         overload,
-        held_back: held_back(reference).filter(|_| is_steady),
+        held_back: if is_steady { held_back(reference) } else { None },
         free_replay: free_replay(case),
         free_restore: free_restore(case.run),
         unbounded_memory: !is_bounded,
@@ -120,7 +120,10 @@ fn restarts(reference: &RunLog) -> Option<Restarts> {
 fn overload(case: &Comparison) -> Option<Overload> {
     let reference = case.reference;
     let systems = &case.reference.plan.systems;
-    let (node, cpu_ns) = busiest(reference).filter(|_| case.reference_facts.overloaded)?;
+    if !case.reference_facts.overloaded {
+        return None;
+    }
+    let (node, cpu_ns) = busiest(reference)?;
     let is_too_busy = cpu_ns > systems.workload.end_at;
     let waited = longest_wait(reference).max(source_lag(reference));
     let lag_ns = worst_lag(&reference.deliveries);
@@ -226,10 +229,13 @@ fn checkpoints(reference: &RunLog) -> BTreeSet<Checkpoints> {
     let plan = &reference.plan;
     let systems = &reference.plan.systems;
     let is_sent = reference.nodes.iter().any(|node| node.log.traffic.bytes(Cause::State) > 0);
+    if !is_sent {
+        return BTreeSet::new();
+    }
     let has_state = |id: &OperatorId| {
         systems.operator(*id).state_bytes > 0 || undisturbed(systems, *id).span != Span::Stateless
     };
-    let stateful = tasks(systems).filter(|_| is_sent).filter(has_state);
+    let stateful = tasks(systems).filter(has_state);
     let kinds = stateful.filter_map(|id| plan.strategy(id).checkpoints_are_incremental());
     kinds
         .map(|incremental| if incremental { Checkpoints::Changes } else { Checkpoints::WholeState })

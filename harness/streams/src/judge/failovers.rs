@@ -116,8 +116,13 @@ fn of_living_leaders(run: &RunLog, faults: &[FaultFacts], complete: &Reached) ->
         let killed = || faults.iter().any(|fault| fault.hit.at <= at && fault.kind.kills());
         let has = |name| region_has_marked(run, (at, node), before, &[name]);
         let is_of_storage = || !killed() || (has("savepoint") && has("checkpoint-aborted"));
-        let fault = begun().find(|fault| !fault.kind.is_of_storage());
-        let Some(fault) = fault.or_else(|| begun().next().filter(|_| is_of_storage())) else {
+        let fault = if let Some(fault) = begun().find(|fault| !fault.kind.is_of_storage()) {
+            fault
+        } else if let Some(fault) = begun().next()
+            && is_of_storage()
+        {
+            fault
+        } else {
             continue;
         };
         if answers_a_kill(run, faults, (at, node), before) || is_planned(run, (at, node), before) {
@@ -143,7 +148,10 @@ fn stands_by(run: &RunLog, node: NodeId, back: Nanos) -> Nanos {
     let systems = &run.plan.systems;
     let instance = systems.node(node).instance;
     let coordinates = systems.region_of(node).is_some_and(|region| region.coordinator == instance);
-    let mut marks = run.nodes[node.index()].log.marks.iter().filter(|_| coordinates);
+    if !coordinates {
+        return Nanos::MAX;
+    }
+    let mut marks = run.nodes[node.index()].log.marks.iter();
     let own = marks.find(|mark| mark.at > back && mark.name == "pair-complete");
     own.map_or(Nanos::MAX, |mark| mark.at)
 }

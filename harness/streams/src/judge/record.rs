@@ -130,7 +130,7 @@ fn fault(run: &RunLog, facts: &FaultFacts, recovery: Option<Recovery>) -> Fault 
         healed_ns: hit.healed.unwrap_or(run.length_ns),
         met: effects.to_vec(),
         rate: rate(run, hit),
-        recovery: recovery.filter(|_| !effects.is_empty()),
+        recovery: if effects.is_empty() { None } else { recovery },
         noun: entry.noun.into(),
         point: run.plan.faults[hit.fault].trigger.as_ref().map(|trigger| trigger.text.clone()),
     }

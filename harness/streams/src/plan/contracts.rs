@@ -85,8 +85,10 @@ fn commits(receiver: &OperatorPlan, cluster: &Cluster) -> bool {
 
 /// Whether an operator or sink refuses what a replaced leader still sends.
 fn fences(receiver: &OperatorPlan, cluster: &Cluster) -> bool {
-    let of_sink = cluster.sink.fencing.filter(|_| matches!(receiver.role, OperatorRole::Sink));
-    of_sink.unwrap_or(cluster.protection.fencing)
+    match cluster.sink.fencing {
+        Some(of_sink) if matches!(receiver.role, OperatorRole::Sink) => of_sink,
+        _ => cluster.protection.fencing,
+    }
 }
 
 /// The phase of acknowledgements, if the strategy wants them a certain time after its checkpoints.

@@ -95,7 +95,10 @@ impl SweepContext {
         let machines = base_run.finish().machines;
         let steps = machines.iter().flat_map(|machine| machine.log.steps.iter().flatten());
         let points = points(&plan, steps);
-        let over = scenario_over(&plan, own).filter(|_| foreseeable(&plan, &reference));
+        let over = match scenario_over(&plan, own) {
+            Some(over) if foreseeable(&plan, &reference) => Some(over),
+            _ => None,
+        };
         SweepContext {
             plan,
             own,

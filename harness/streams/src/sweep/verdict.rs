@@ -54,7 +54,7 @@ impl Verdict {
             )
         };
         let whole = self.trace_hash.is_some() && other.trace_hash.is_some();
-        let trace_hash = |v: &Verdict| v.trace_hash.filter(|_| whole);
+        let trace_hash = |v: &Verdict| if whole { v.trace_hash } else { None };
         let said =
             |v: &Verdict| Verdict { reasons: Vec::new(), trace_hash: trace_hash(v), ..v.clone() };
         (said(self) != said(other))
@@ -163,7 +163,7 @@ pub fn judge_fork(
     }
     let is_hashed = !rejoined && run.nodes.iter().all(|node| !node.log.skips_hash);
     let verdict = judge(&run, own, reference);
-    Verdict { trace_hash: verdict.trace_hash.filter(|_| is_hashed), ..verdict }
+    if is_hashed { verdict } else { Verdict { trace_hash: None, ..verdict } }
 }
 
 /// Gives each leader the final state of the reference run's leader.

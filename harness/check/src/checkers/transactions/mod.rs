@@ -72,16 +72,18 @@ pub(crate) fn read<'a>(
 pub(crate) fn check(mut versions: Versions, budget: Budget, findings: &mut Findings) {
     let level = versions.level;
     let graph = Graph::new(&versions, false).cyclic_part();
-    for class in CLASSES.into_iter().filter(|_| !graph.is_empty()) {
-        // Allowed cycles are listed too, but not those that need an order.
-        let may_need_order = class <= level.forbids() && level.keeps() != Kept::Nothing;
-        for has_order in [false, true].into_iter().take(1 + usize::from(may_need_order)) {
-            let mut found = cycles::find(&graph, View { class, has_order });
-            found.retain(|cycle| cycle.class() == class);
-            sort_by_key(&mut found, |cycle| cycle.0.len());
-            found.iter().for_each(|cycle| report(&versions, cycle, findings));
-            if !found.is_empty() {
-                break;
+    if !graph.is_empty() {
+        for class in CLASSES {
+            // Allowed cycles are listed too, but not those that need an order.
+            let may_need_order = class <= level.forbids() && level.keeps() != Kept::Nothing;
+            for has_order in [false, true].into_iter().take(1 + usize::from(may_need_order)) {
+                let mut found = cycles::find(&graph, View { class, has_order });
+                found.retain(|cycle| cycle.class() == class);
+                sort_by_key(&mut found, |cycle| cycle.0.len());
+                found.iter().for_each(|cycle| report(&versions, cycle, findings));
+                if !found.is_empty() {
+                    break;
+                }
             }
         }
     }

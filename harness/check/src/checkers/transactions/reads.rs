@@ -130,7 +130,10 @@ impl<'a> Follower<'_, 'a> {
             } else {
                 self.read_register(reader, key, access, touched.written)
             };
-            let Some(version) = seen.filter(|_| touched.written.is_none()) else { continue };
+            if touched.written.is_some() {
+                continue;
+            }
+            let Some(version) = seen else { continue };
             if operation.call.f == "final" {
                 self.finals.entry(key).or_default().push((reader, access.value));
             }
@@ -292,8 +295,11 @@ impl<'a> Follower<'_, 'a> {
         self.longest.resize(versions.keys.len(), Longest::default());
         let mut is_listed = vec![false; versions.all.len()];
         for (key, longest) in versions.keys.iter().zip(&self.longest) {
+            if longest.is_forked {
+                continue;
+            }
             let mut before = key.initial;
-            for &after in longest.versions.iter().filter(|_| !longest.is_forked) {
+            for &after in &longest.versions {
                 versions.successions.push(Succession { before, after, is_chosen: false });
                 before = after;
                 is_listed[after as usize] = true;

@@ -84,8 +84,11 @@ fn order_by_common_readers(versions: &mut Versions, steps: &mut u64) -> Option<(
             for &before in &versions.written[part(&writes, source)] {
                 *steps = steps.checked_sub(1)?;
                 let after = seen.get(&versions.get(before).key).filter(|it| writer(**it) != source);
-                let after = after.copied().filter(|_| versions.is_installed(before));
-                found.extend(after.map(|after| Succession { before, after, is_chosen: true }));
+                if let Some(&after) = after
+                    && versions.is_installed(before)
+                {
+                    found.push(Succession { before, after, is_chosen: true });
+                }
             }
         }
     }
@@ -104,9 +107,12 @@ struct Search<'v, 'a> {
 impl Search<'_, '_> {
     fn run(&mut self, depth: u32) -> Answer {
         let found = loop {
-            let Some(mut all) = self.round().filter(|_| depth <= DEPTH_MAX) else {
+            let Some(mut all) = self.round() else {
                 return Answer::OutOfSteps;
             };
+            if depth > DEPTH_MAX {
+                return Answer::OutOfSteps;
+            }
             sort_by_key(&mut all, |found| (found.free.len(), found.cycle.0.len()));
             match all.first().map(|found| found.free.len()) {
                 None => return Answer::Ordered,

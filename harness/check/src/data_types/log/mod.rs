@@ -313,7 +313,9 @@ impl<'a> Log<'a, '_> {
                 let is_aborted = writes.first.is_none() && writes.failed.is_some();
                 let violation = if is_aborted { ABORTED } else { UNEXPECTED };
                 findings.add(violation, 1, named(*name), &witness);
-            } else if let Some(send) = writes.first.filter(|_| copies > writes.possible) {
+            } else if let Some(send) = writes.first
+                && copies > writes.possible
+            {
                 let mut witness = vec![send];
                 witness.extend(offsets.values().take(2).chain([&most_copies.1]));
                 witness.dedup();
@@ -414,7 +416,10 @@ impl<'a> Log<'a, '_> {
             for record in records.into_iter().filter(|record| seen.insert(record.name())) {
                 let Entry { writes, offsets, .. } = &self.entries[&record.name()];
                 let is_first = is_whole || offsets.keys().next() == Some(&record.offset);
-                let Some(send) = writes.first.filter(|_| writes.possible == 1) else { continue };
+                if writes.possible != 1 {
+                    continue;
+                }
+                let Some(send) = writes.first else { continue };
                 let newest = newest.entry(record.partition).or_insert(send);
                 let is_late = writes.acknowledged.is_some() && order.precedes(send, *newest);
                 // The first copy may lie before the start of a poll, where only a final read shows it.

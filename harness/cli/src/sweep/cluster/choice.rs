@@ -310,7 +310,10 @@ impl<'a> Circumstances<'a> {
 fn size_classes(steps: &Steps) -> BTreeMap<usize, u64> {
     let size_of = |index: &usize| {
         let point = &steps.points[*index];
-        let peer = point.peer.as_ref().filter(|_| point.action.has_effect())?;
+        if !point.action.has_effect() {
+            return None;
+        }
+        let peer = point.peer.as_ref()?;
         Some((*index, peer.bytes))
     };
     let mut of_point = BTreeMap::new();

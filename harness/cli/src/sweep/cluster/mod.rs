@@ -344,7 +344,7 @@ impl<'a> ClusterSweep<'a> {
         };
         settings.set_keeps(if let Form::Keeping(keeps) = form { *keeps } else { Keeps::Synced });
         let Settings { down_ns, first_down_ns, pause_ns, .. } = self.settings;
-        let chosen_ns = first_down_ns.filter(|_| is_first).or(down_ns);
+        let chosen_ns = if is_first { first_down_ns.or(down_ns) } else { down_ns };
         let own_role = self.spec.roles.iter().find(|own| own.name == *role);
         let restart_ns = own_role.and_then(|role| role.restart_ns).filter(|ns| *ns > 0);
         let for_ns = match kind {

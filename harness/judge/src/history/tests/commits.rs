@@ -15,8 +15,10 @@ fn job(commits_ms: &[u64], fault_ms: u64, has_producer: bool) -> Recorded {
         let write = operation(client, from_ms, call, Outcome::Ok(Value::Null));
         history.push(Operation { completed_ns: until_ms * MS, ..write });
     };
-    for at in (0..60_000).step_by(50).filter(|_| has_producer) {
-        add(0, at, at + 2);
+    if has_producer {
+        for at in (0..60_000).step_by(50) {
+            add(0, at, at + 2);
+        }
     }
     for (from, until) in [0].iter().chain(commits_ms).zip(commits_ms) {
         add(1, *from, *until);

@@ -222,9 +222,9 @@ impl Search<'_> {
     /// is one.
     fn alternate(&self, points: &[CrashPoint], budget: &Budget) -> (Vec<Run>, Tried) {
         let run = |nth: usize| {
-            let (seed, faults) = match points.get(nth / 2).filter(|_| nth.is_multiple_of(2)) {
-                Some(point) => (self.seed, vec![point.fault.clone()]),
-                None => self.random(nth - nth.div_ceil(2).min(points.len())),
+            let (seed, faults) = match points.get(nth / 2) {
+                Some(point) if nth.is_multiple_of(2) => (self.seed, vec![point.fault.clone()]),
+                _ => self.random(nth - nth.div_ceil(2).min(points.len())),
             };
             self.run(seed, faults)
         };

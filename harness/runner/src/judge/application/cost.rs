@@ -41,7 +41,10 @@ pub fn of_inputs(spec: &ClusterSpec, expectation: &Expectation) -> Option<Cost> 
             cost.syncs += u64::from(!protocol.is_some_and(Protocol::is_stand_in));
         }
         let to_node = point.peer.as_ref().filter(|peer| plain.nodes.contains(&peer.host));
-        let Some(peer) = to_node.filter(|_| own.contains(&point.node)) else { continue };
+        let Some(peer) = to_node else { continue };
+        if !own.contains(&point.node) {
+            continue;
+        }
         cost.calls += u64::from(matches!(point.action, Action::Send(_)));
         // What two of the application's own nodes exchange counts at its sender only.
         let is_sent = matches!(point.action, Action::Send(_) | Action::Answer(_));

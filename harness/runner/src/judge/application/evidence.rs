@@ -116,7 +116,10 @@ fn after_healing(spec: &ClusterSpec, run: &Recorded, plain: &Recorded) -> AfterH
     for (probe, normal) in all.skip(application.load().len()) {
         let is_answered =
             probe.acknowledged_ns.is_some() || (probe.is_rejected && normal.is_rejected);
-        let Some(why) = probe.error.as_ref().filter(|_| !is_answered) else { continue };
+        if is_answered {
+            continue;
+        }
+        let Some(why) = &probe.error else { continue };
         let tried_for = time(probe.tried_for_ns as f64);
         if let Some(LongOutage::Excused(excuse)) = &run.long_outage {
             return AfterHealing::NotSeen(format!("the last input failed with: {why}; {excuse}"));

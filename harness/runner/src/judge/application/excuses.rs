@@ -191,7 +191,7 @@ impl Excuses<'_> {
                     && wrong.observed.get(*column).map(without_digits)
                         == expected.map(without_digits)
             });
-            if let Some(column) = columns.first().filter(|_| is_excused) {
+            if is_excused && let Some(column) = columns.first() {
                 excused = Some((wording::wrong_row(wrong), wording::column(column).to_string()));
             }
             !is_excused

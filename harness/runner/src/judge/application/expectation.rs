@@ -125,8 +125,8 @@ fn is_unchanged(view: &View, log: &OutputLog) -> bool {
 /// Why a reference run has not read all rows of an output. Both signs of that are fields beside a
 /// list, which the scenario may ignore.
 pub fn omission(output: &Output, log: &OutputLog) -> Option<String> {
-    let omission = log.omission.clone().or_else(|| uncounted_rows(&log.rows));
-    omission.filter(|_| View::of(output).shows(BESIDE))
+    let omission = log.omission.clone().or_else(|| uncounted_rows(&log.rows))?;
+    if View::of(output).shows(BESIDE) { Some(omission) } else { None }
 }
 
 /// Says so if a response counts more rows than it has.

@@ -124,7 +124,7 @@ pub fn record(judged: &ApplicationRun, id: RunId) -> Record {
             section.unwatched = stores::unwatched(&expectation.shifted.application);
             let (counts, held): (Vec<u64>, _) =
                 evidence::held_work(recorded, expectation).into_iter().unzip();
-            history.stuck = counts.into_iter().max().filter(|_| evidence.stuck.is_some());
+            history.stuck = if evidence.stuck.is_some() { counts.into_iter().max() } else { None };
             section.held = held;
             section.quiet_ns = recorded.application.quiet_for_ns.unwrap_or(0);
             section.cost = cost::of_inputs(spec, expectation);

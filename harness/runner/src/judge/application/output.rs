@@ -140,7 +140,7 @@ pub fn obstacle(comparison: &Comparison, number: usize) -> Option<String> {
         return Some(why.clone());
     }
     let heeds_paging = View::of(&comparison.outputs()[number]).shows(BESIDE);
-    if let Some(omission) = log.omission.as_ref().filter(|_| heeds_paging) {
+    if heeds_paging && let Some(omission) = &log.omission {
         return Some(format!("the output `{name}` {omission}; {}", wording::READ_ALL_PAGES));
     }
     log.error.as_ref().map(|why| format!("the output `{name}` could not be read at the end: {why}"))

@@ -73,5 +73,5 @@ fn counts_up(log: &OutputLog, column: &str) -> bool {
 fn last_number(cell: &str) -> Option<i64> {
     let prefix = cell.trim_end_matches(|c: char| c.is_ascii_digit());
     let is_fraction = prefix.ends_with('.');
-    cell[prefix.len()..].parse().ok().filter(|_| !is_fraction)
+    if is_fraction { None } else { cell[prefix.len()..].parse().ok() }
 }

@@ -127,8 +127,11 @@ impl Timing<'_> {
             for (arrival, at_ns) in due.iter().zip(came).filter(|(due, _)| due.at_ns <= until_ns) {
                 // A row that does not stay, such as a count so far, may come and go between two polls.
                 let is_transient = !lasting.contains(key);
-                let at_ns =
-                    at_ns.or_else(|| self.next_change_ns(arrival.at_ns).filter(|_| is_transient));
+                let at_ns = if at_ns.is_none() && is_transient {
+                    self.next_change_ns(arrival.at_ns)
+                } else {
+                    at_ns
+                };
                 // The polls of two runs are up to one period apart, and each takes some time.
                 let own_deadline = arrival.at_ns + self.period_ns * 3 / 2;
                 expected.push(ExpectedOutput {

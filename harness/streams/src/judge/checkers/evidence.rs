@@ -82,7 +82,7 @@ pub fn collect(case: &Comparison, counts: &Counts, claimed: &Claimed) -> Evidenc
         accepted: case.reference_facts.outputs,
         delivered: counts.delivered + omitted,
         after_healing: after_healing(case),
-        pending: pending.filter(|_| cause.is_none()),
+        pending: if cause.is_some() { None } else { pending },
         undecided: cause.into_iter().collect(),
         ..Evidence::of_stream(counts)
     }

@@ -52,11 +52,14 @@ pub fn check(case: &Comparison) -> Memory {
         }
     };
     let steady = !case.reference_facts.overloaded && !case.reference_facts.has_idle_branch;
-    let judged: Vec<_> = [("reference run", case.reference_facts.memory), ("run", after)]
-        .into_iter()
-        .filter(|_| steady)
-        .filter_map(|(which, stretch)| Some((which, stretch?)))
-        .collect();
+    let judged: Vec<_> = if steady {
+        [("reference run", case.reference_facts.memory), ("run", after)]
+            .into_iter()
+            .filter_map(|(which, stretch)| Some((which, stretch?)))
+            .collect()
+    } else {
+        Vec::new()
+    };
     let broken = judged.iter().find(|(_, [second, last])| last.exceeds(second));
     let witness = broken.map(|(which, [second, last])| Witness {
         checker: Checker::Memory,

@@ -27,7 +27,10 @@ pub fn check(case: &Comparison) -> Vec<Witness> {
     for failover in &case.failovers {
         let node = failover.node;
         let replicas = &systems.instance(failover.instance).replicas;
-        let Some(back) = failover.back.filter(|_| replicas.len() > 1) else { continue };
+        if replicas.len() <= 1 {
+            continue;
+        }
+        let Some(back) = failover.back else { continue };
         // After the last input there is nothing to protect, and no message to join by.
         if back >= systems.workload.end_at {
             continue;

@@ -62,7 +62,8 @@ fn after_kill(run: &RunLog, fault: &FaultFacts) -> Option<Nanos> {
             // A user's strategy need not mark its take-overs.
             let mut replicas = systems.instance(instance).replicas.iter();
             let has_leader = replicas.any(|node| run.nodes[node.index()].is_primary);
-            run.mark_after(instance, TOOK_OVER, start).or(restarted.filter(|_| has_leader))
+            let took_over = run.mark_after(instance, TOOK_OVER, start);
+            if has_leader { took_over.or(restarted) } else { took_over }
         }
         OperatorRole::Sink if systems.is_fallible_sink(fault.node) => {
             // The sink has lost its open transactions, so its writers roll back once it is back.

@@ -113,7 +113,10 @@ impl Receivers {
     /// Whether an item was dropped while its sender already fed another replica that led. Active
     /// standby sends such copies to a dead replica until the run ends, and nobody misses them.
     fn is_spare_copy(&self, to: NodeId, passage: &Passage) -> bool {
-        let Some(handled) = self.0.get(&(passage.from, to)).filter(|_| passage.lost) else {
+        if !passage.lost {
+            return false;
+        }
+        let Some(handled) = self.0.get(&(passage.from, to)) else {
             return false;
         };
         let before = &handled[..handled.partition_point(|(at, _)| *at < passage.at)];

@@ -100,7 +100,10 @@ pub fn timeline(case: &Comparison, stretch: Option<&Range<Nanos>>) -> Timeline {
         ..Timeline::default()
     };
     let has_messages = case.run.nodes.iter().all(|node| node.log.passages.is_some());
-    let Some(fault) = fault.filter(|_| has_messages) else { return timeline };
+    if !has_messages {
+        return timeline;
+    }
+    let Some(fault) = fault else { return timeline };
     let (from, to) = match stretch {
         Some(Range { start, end }) => (*start, *end.min(&case.run.length_ns)),
         None => around(case, fault),

@@ -168,7 +168,8 @@ impl<'p> Places<'p> {
             let whole = draw.below(WHOLE) == 0;
             let Target { operator, instance, replica } = self.target(node, !whole);
             let instance = (!whole && self.machines_of(&operator) > 1).then_some(instance);
-            LinkEnd { operator, instance, replica: instance.and(replica) }
+            let replica = if instance.is_some() { replica } else { None };
+            LinkEnd { operator, instance, replica }
         };
         let from = end(from);
         let to = end(to);

@@ -68,7 +68,7 @@ impl Pairs {
     pub fn of(config: &RunConfig, swarm: &Swarm) -> Pairs {
         let strategy = (config.strategy.build)(&config.strategy_options);
         let sinks_fail = strategy.commits_outputs() && !strategy.commits_positions();
-        let of_sinks = Transactional::POINTS.iter().filter(|_| sinks_fail);
+        let of_sinks = if sinks_fail { Transactional::POINTS } else { &[] };
         let mut listed = BTreeSet::new();
         let points = config.strategy.points().chain(of_sinks).map(|point| point.name);
         let mut kinds = swarm.kinds();

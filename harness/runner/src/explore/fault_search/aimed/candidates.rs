@@ -117,7 +117,8 @@ impl Source<'_> {
                     *sends += u32::from(is_send && at >= cause.healed_ns);
                     self.rate_in_recovery(step, effect, cause, *sends)
                 }
-                None => rate(step, effect).filter(|_| self.faults.is_empty()),
+                None if self.faults.is_empty() => rate(step, effect),
+                None => None,
             };
             let Some((aim, situation, weight)) = rating else { continue };
             let (at, trigger) = match effect {
@@ -130,7 +131,11 @@ impl Source<'_> {
                 Effect::Storage(_) if step.action == Action::Sync => {
                     let start = at.saturating_sub(MILLISECOND);
                     let before = FaultAt::FileOperation { file_operation: step.point.nth - 1 };
-                    (start, Some(before).filter(|_| step.file_before >= Some(start)))
+                    if step.file_before >= Some(start) {
+                        (start, Some(before))
+                    } else {
+                        (start, None)
+                    }
                 }
                 Effect::Storage(_) => (at, None),
                 _ => (at + MILLISECOND, None),

@@ -180,8 +180,12 @@ impl<'a> Unsynced<'a> {
         let changed = match verb {
             "create" | "mkdir" | "rmdir" | "rename" | "link" | "symlink" | "unlink" => {
                 let source = description.split(' ').nth(1).map_or(path, plain);
-                let content = self.0.remove(source).filter(|_| source != path);
-                self.0.extend(content.map(|changes| (path, changes)));
+                let content = self.0.remove(source);
+                if source != path
+                    && let Some(changes) = content
+                {
+                    self.0.insert(path, changes);
+                }
                 path.rsplit_once('/').map_or("", |(directory, _)| directory)
             }
             _ => path,

@@ -34,7 +34,7 @@ impl Base {
         // `at_most_down` counts a crash at a trigger for the whole run. One at a time lets a later
         // fault take another node down.
         let is_timed = self.has_peers && aim == Aim::Send && draw.below(3) == 0;
-        let trigger = candidate.trigger.clone().filter(|_| !is_timed);
+        let trigger = if is_timed { None } else { candidate.trigger.clone() };
         let exact = trigger.map(|at| FaultConfig { at, ..timed.clone() });
         let sequel = self.sequel(aim, &timed, at, swarm, draw);
         let faults =

@@ -53,7 +53,8 @@ fn message_of(application: &Application, key: &str) -> Option<usize> {
 
 fn only_message(application: &Application, fits: impl Fn(&Message) -> bool) -> Option<usize> {
     let mut numbers = (0..application.messages.len()).filter(|at| fits(&application.messages[*at]));
-    numbers.next().filter(|_| numbers.next().is_none())
+    let first = numbers.next()?;
+    if numbers.next().is_none() { Some(first) } else { None }
 }
 
 /// The index of the point at which a node acknowledged a message. It is unknown if the node

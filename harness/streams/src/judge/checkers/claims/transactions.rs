@@ -106,5 +106,6 @@ pub fn late_timeout(case: &Comparison, excuses: &Excuses) -> Option<Nanos> {
         let before = case.outages.iter().rfind(|outage| outage.start <= *at);
         before.is_some_and(|outage| *at > outage.healed.midpoint(outage.deadline))
     });
-    late.min().filter(|_| excuses.admits(Excuse::LateTimeout))
+    let first = late.min()?;
+    if excuses.admits(Excuse::LateTimeout) { Some(first) } else { None }
 }

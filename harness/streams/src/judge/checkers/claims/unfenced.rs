@@ -66,7 +66,8 @@ fn old_leader_is_heard(case: &Comparison) -> Option<Nanos> {
     };
     let causes =
         case.failovers.iter().filter(|failover| !failover.killed && has_state_behind(failover));
-    causes.map(|failover| failover.at).min().filter(|_| systems.edges.iter().any(is_heard))
+    let first = causes.map(|failover| failover.at).min()?;
+    if systems.edges.iter().any(is_heard) { Some(first) } else { None }
 }
 
 /// Whether a replaced leader may have written the last value of a row, which is an old one.

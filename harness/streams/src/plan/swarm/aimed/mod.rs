@@ -292,7 +292,8 @@ impl<'a> Aim<'a> {
         let there = followed.and_then(|fault| self.pick(&fault.nodes));
         let near = if self.one_in(2) { start.by.or(there) } else { there.or(start.by) };
         let draw = &mut self.draw;
-        let place = match (kind.place, near.filter(|_| draw.below(8) > 0)) {
+        let near = if near.is_some() && draw.below(8) > 0 { near } else { None };
+        let place = match (kind.place, near) {
             (Place::Node, Some(near)) => self.places.machine_near(draw, kind.kind, near),
             (Place::Link, Some(near)) => self.places.links_near(draw, near),
             (_, None) => None,
@@ -304,8 +305,8 @@ impl<'a> Aim<'a> {
         let is_spare = |target: &Target| {
             let named = |node: &NodeId| self.places.target(*node, true) == *target;
             let node = (0..self.points.len() as u16).map(NodeId).find(named);
-            let node = node.filter(|_| target.replica.is_some());
-            node.is_some_and(|node| self.leader(node, reached, start.instant) != node)
+            target.replica.is_some()
+                && node.is_some_and(|node| self.leader(node, reached, start.instant) != node)
         };
         let of_spare = place.targets().iter().any(is_spare);
         Some(self.placed(kind, place, start, of_spare))

@@ -139,7 +139,8 @@ impl Episode {
         let last_shot =
             self.faults.iter().rposition(|fault| matches!(fault.at, FaultAt::Step { .. }));
         let keeps_aim = last_shot.is_some_and(|shot| is_kept.get(shot) == Some(&true));
-        Episode { faults, bursts: self.bursts.clone(), aim: self.aim.clone().filter(|_| keeps_aim) }
+        let aim = if keeps_aim { self.aim.clone() } else { None };
+        Episode { faults, bursts: self.bursts.clone(), aim }
     }
 
     /// Removes the last faults as long as they cannot have started by a time. All others keep their

@@ -283,8 +283,10 @@ impl<'a> Tempo<'a> {
 
     fn add_fault(&self, episode: &mut Episode, at_ns: Nanos, draw: &mut Draw) {
         let Some(kind) = pick(draw, &self.kinds) else { return };
-        let earlier = pick(draw, &episode.faults).filter(|_| draw.below(SAME_PLACE) == 0);
-        let there = earlier.map_or(&[][..], |fault| fault.place.targets());
+        let there = match pick(draw, &episode.faults) {
+            Some(earlier) if draw.below(SAME_PLACE) == 0 => earlier.place.targets(),
+            _ => &[],
+        };
         let Some(place) = self.cluster.place(draw, kind, there) else { return };
         if let Some(fault) = self.fault(kind, place, FaultAt::Instant(Time(at_ns)), draw) {
             episode.faults.extend(self.stagger(fault, draw));
