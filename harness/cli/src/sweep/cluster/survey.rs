@@ -237,7 +237,17 @@ impl<'a> Survey<'a> {
                 let others = rivals.into_iter().map(|id| Form::With(id.to_string()));
                 copy.into_iter().chain(others).collect()
             }
-            _ => vec![Form::Usual],
+            (Kind::Overlap, None) => vec![Form::Usual],
+            (
+                Kind::Crash
+                | Kind::LostReply
+                | Kind::PowerLoss
+                | Kind::LostRequest
+                | Kind::Stop
+                | Kind::MachineLoss
+                | Kind::Pause,
+                _,
+            ) => vec![Form::Usual],
         }
     }
 

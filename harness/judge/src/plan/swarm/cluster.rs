@@ -19,8 +19,10 @@ const STRETCH: u64 = 16;
 /// How much more often `partition` is drawn than another kind.
 const PARTITION_WEIGHT: usize = 3;
 
-/// The kinds that `all_at_once` applies to. They leave each node what it has synced.
-const ALL_AT_ONCE: [&str; 2] = ["process-crash", "power-loss"];
+/// Whether `all_at_once` applies to a kind. Such a kind leaves each node what it has synced.
+fn may_hit_all_at_once(kind: &FaultEntry) -> bool {
+    matches!((kind.default)(), FaultSettings::ProcessCrash(_) | FaultSettings::PowerLoss(_))
+}
 
 /// Draws a schedule. It is empty if no kind of the swarm has a target.
 ///
@@ -30,7 +32,8 @@ pub fn draw(swarm: &Swarm, spec: &ClusterSpec, mut draw: Draw) -> Result<Vec<Fau
     let mut space = Cluster::new(swarm, spec)?;
     let mut kinds = Vec::new();
     for kind in swarm.kinds().into_iter().filter(|kind| space.has_target(kind)) {
-        kinds.extend(vec![kind; if kind.name == "partition" { PARTITION_WEIGHT } else { 1 }]);
+        let is_partition = matches!((kind.default)(), FaultSettings::Partition(_));
+        kinds.extend(vec![kind; if is_partition { PARTITION_WEIGHT } else { 1 }]);
     }
     if kinds.is_empty() {
         return Ok(Vec::new());
@@ -116,10 +119,7 @@ impl FaultSpace for Cluster<'_> {
         if (kind.default)().effect().splits_nodes() {
             return Some(all_of(&self.members));
         }
-        if swarm.all_at_once
-            && ALL_AT_ONCE.contains(&kind.name)
-            && draw.below(self.on_all_nodes) == 0
-        {
+        if swarm.all_at_once && may_hit_all_at_once(kind) && draw.below(self.on_all_nodes) == 0 {
             return Some(self.all_nodes());
         }
         let cut_off = match draw.below(6) {

@@ -138,7 +138,14 @@ impl Source<'_> {
                     }
                 }
                 Effect::Storage(_) => (at, None),
-                _ => (at + MILLISECOND, None),
+                Effect::Pause { .. }
+                | Effect::SlowServices { .. }
+                | Effect::Link(_)
+                | Effect::Terminate { .. }
+                | Effect::Command
+                | Effect::Clock(_)
+                | Effect::Cluster(_)
+                | Effect::Preempt { .. } => (at + MILLISECOND, None),
             };
             let candidate = Candidate { kind, at, trigger, host: host.clone(), peer: None };
             offers.push(Offer { aim, situation, weight, candidate });
@@ -234,7 +241,15 @@ fn rate(step: &Step, effect: Effect) -> Option<Rating> {
         Effect::Storage(_) if !is_file => return None,
         Effect::Storage(StorageEffect::Refuse { .. }) => (Aim::DiskError, 2),
         _ if effect.starts_with_run() => return None,
-        _ => return Some((Aim::Other, String::new(), 1)),
+        Effect::Pause { .. }
+        | Effect::SlowServices { .. }
+        | Effect::Link(_)
+        | Effect::Storage(_)
+        | Effect::Terminate { .. }
+        | Effect::Command
+        | Effect::Clock(_)
+        | Effect::Cluster(_)
+        | Effect::Preempt { .. } => return Some((Aim::Other, String::new(), 1)),
     };
     // Before its first send, a node has promised nothing.
     Some((aim, step.situation.clone(), if step.has_sent { 2 * weight } else { weight }))

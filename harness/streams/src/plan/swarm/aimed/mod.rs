@@ -381,7 +381,14 @@ fn weight(kind: &FaultEntry) -> usize {
         Effect::Pause { .. } | Effect::Link(LinkEffect::Again { .. }) => 6,
         Effect::Link(LinkEffect::Cut | LinkEffect::Hold | LinkEffect::Slow { .. }) => 4,
         Effect::Crash { .. } | Effect::Storage(StorageEffect::Refuse { .. }) => 3,
-        _ => 1,
+        Effect::SlowServices { .. }
+        | Effect::Link(_)
+        | Effect::Storage(_)
+        | Effect::Terminate { .. }
+        | Effect::Command
+        | Effect::Clock(_)
+        | Effect::Cluster(_)
+        | Effect::Preempt { .. } => 1,
     }
 }
 

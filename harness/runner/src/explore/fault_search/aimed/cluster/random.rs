@@ -37,9 +37,8 @@ const BURST_OPERATIONS: [u32; 3] = [10, 20, 60];
 const ON_ALL_NODES: u64 = 4;
 /// One of so many crashes of all nodes lets them return at different times.
 const STAGGERED: u64 = 2;
-/// One of so many random runs has an absence, which is a fault of one of these kinds.
+/// One of so many random runs has an absence, which is a crash, a stop or a pause.
 const WITH_ABSENCE: u64 = 2;
-const ABSENCES: [&str; 3] = ["process-crash", "process-stop", "pause"];
 /// One of so many further faults hits the nodes of an earlier one.
 const SAME_PLACE: u64 = 3;
 
@@ -150,7 +149,14 @@ impl<'a> Tempo<'a> {
             return None;
         }
         let mut kinds = self.kinds.clone();
-        kinds.retain(|kind| ABSENCES.contains(&kind.name));
+        kinds.retain(|kind| {
+            matches!(
+                (kind.default)(),
+                FaultSettings::ProcessCrash(_)
+                    | FaultSettings::ProcessStop(_)
+                    | FaultSettings::Pause(_)
+            )
+        });
         let kind = pick(draw, &kinds)?;
         let nodes = self.cluster.all_nodes();
         let node = &pick(draw, nodes.targets())?.operator;
@@ -297,7 +303,8 @@ impl<'a> Tempo<'a> {
 /// How often a kind is drawn at a random time, compared with the others. Failovers and recoveries
 /// lead to the rare steps, so the kinds that cause them come first.
 fn weight(kind: &FaultEntry, spec: &ClusterSpec) -> usize {
-    match (kind.default)().effect() {
+    let fault = (kind.default)();
+    match fault.effect() {
         effect if effect.starts_with_run() => 0,
         Effect::Cluster(ClusterEffect::LoseReply) => 0,
         Effect::Cluster(ClusterEffect::DelayMessage) => usize::from(spec.nodes().count() > 1),
@@ -305,8 +312,13 @@ fn weight(kind: &FaultEntry, spec: &ClusterSpec) -> usize {
         Effect::Crash { closes_connections: true, .. } => 6,
         Effect::Crash { .. } => 3,
         Effect::Pause { .. } | Effect::Preempt { .. } => 2,
-        _ if kind.name == "partition" => 3,
-        _ => 1,
+        Effect::Link(_) if matches!(fault, FaultSettings::Partition(_)) => 3,
+        Effect::SlowServices { .. }
+        | Effect::Link(_)
+        | Effect::Storage(_)
+        | Effect::Terminate { .. }
+        | Effect::Clock(_)
+        | Effect::Cluster(_) => 1,
     }
 }
 

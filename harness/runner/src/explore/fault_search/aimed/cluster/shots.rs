@@ -7,7 +7,7 @@ use super::random::{Tempo, between, pick};
 use super::sightings::{Sighting, StepKind};
 use crate::plan::swarm::hosts::{end, host};
 use aftermath_core::cluster::{OTHERS, STEP_NODE, STEP_PEER};
-use aftermath_core::faults::{ClusterEffect, Effect, FaultEntry, Keeps};
+use aftermath_core::faults::{ClusterEffect, Effect, FaultEntry, FaultSettings, Keeps};
 use aftermath_core::seed::Draw;
 use aftermath_core::workload::Burst;
 use aftermath_scenario::config::{FaultAt, FaultConfig, FaultPlace, PointNodes, Swarm};
@@ -93,33 +93,90 @@ pub fn rate(sighting: &Arc<Sighting>, away: Option<Away>, swarm: &Swarm) -> Vec<
 
 /// Whether a kind leaves a node what it has synced.
 fn is_crash(kind: &FaultEntry) -> bool {
-    ["process-crash", "power-loss"].contains(&kind.name)
+    matches!((kind.default)(), FaultSettings::ProcessCrash(_) | FaultSettings::PowerLoss(_))
 }
 
+/// How likely a kind of fault is tried at a sighting; 0 means never. Every kind is listed, so that a
+/// new one does not compile until it has a weight.
 fn weight(kind: &FaultEntry, sighting: &Sighting) -> u64 {
     use StepKind::{Answer, File, LogLine, Receipt, Send};
+    let fault = (kind.default)();
+    // A sighting that stands for an outcome, or for the change after a rename, is for one kind only.
     if let Some(keeps) = sighting.keeps {
-        return if kind.name == "power-loss" { weight_of_outcome(keeps, sighting) } else { 0 };
+        let is_power_loss = matches!(fault, FaultSettings::PowerLoss(_));
+        return if is_power_loss { weight_of_outcome(keeps, sighting) } else { 0 };
     }
     if sighting.after_rename.is_some() {
-        return if kind.name == "process-crash" { AFTER_RENAME_WEIGHT } else { 0 };
+        let is_process_crash = matches!(fault, FaultSettings::ProcessCrash(_));
+        return if is_process_crash { AFTER_RENAME_WEIGHT } else { 0 };
     }
-    match (kind.name, sighting.kind) {
-        ("process-crash", File) if sighting.leaves_empty_file() => EMPTY_FILE_WEIGHT,
+    match fault {
         // A reply is a promise, and a change of a file may be half of one.
-        ("power-loss", Answer) => 8,
-        ("process-crash" | "power-loss", File) => 4,
-        ("process-crash", Answer | LogLine) | ("power-loss", Send) => 3,
-        ("process-crash", Send) => 2,
-        ("thread-stall", LogLine | File) => 3,
-        ("thread-stall", Send | Answer | Receipt) => 2,
-        ("message-delay", Send | Answer) if sighting.peer_is_node => 2,
-        ("partition", LogLine) => 2,
-        ("partition", Send) => 1,
+        FaultSettings::ProcessCrash(_) => match sighting.kind {
+            File if sighting.leaves_empty_file() => EMPTY_FILE_WEIGHT,
+            File => 4,
+            Answer | LogLine => 3,
+            Send => 2,
+            Receipt => 0,
+        },
+        FaultSettings::PowerLoss(_) => match sighting.kind {
+            Answer => 8,
+            File => 4,
+            Send => 3,
+            LogLine => 1,
+            Receipt => 0,
+        },
+        FaultSettings::ThreadStall(_) => match sighting.kind {
+            LogLine | File => 3,
+            Send | Answer | Receipt => 2,
+        },
+        FaultSettings::MessageDelay(_) => match sighting.kind {
+            Send | Answer if sighting.peer_is_node => 2,
+            Send | Answer | Receipt | File | LogLine => 0,
+        },
+        FaultSettings::Partition(_) => match sighting.kind {
+            LogLine => 2,
+            Send => 1,
+            Answer | Receipt | File => 0,
+        },
         // Between two nodes, a lost reply would excuse the next exit of each for the rest of the run.
-        ("lost-reply", Answer) if !sighting.peer_is_node => 1,
-        ("power-loss" | "pause" | "command", LogLine) => 1,
-        _ => 0,
+        FaultSettings::LostReply(_) => match sighting.kind {
+            Answer if !sighting.peer_is_node => 1,
+            Send | Answer | Receipt | File | LogLine => 0,
+        },
+        FaultSettings::Pause(_) | FaultSettings::Command(_) => match sighting.kind {
+            LogLine => 1,
+            Send | Answer | Receipt | File => 0,
+        },
+        // These kinds are never aimed at a step.
+        FaultSettings::MachineLoss(_)
+        | FaultSettings::SlowNode(_)
+        | FaultSettings::SlowLink(_)
+        | FaultSettings::MessageLoss(_)
+        | FaultSettings::HeartbeatLoss(_)
+        | FaultSettings::ConnectionReset(_)
+        | FaultSettings::Duplicate(_)
+        | FaultSettings::Reorder(_)
+        | FaultSettings::Redelivery(_)
+        | FaultSettings::StorageSlow(_)
+        | FaultSettings::StorageRefuse(_)
+        | FaultSettings::StorageLose(_)
+        | FaultSettings::StorageTear(_)
+        | FaultSettings::ProcessStop(_)
+        | FaultSettings::ClockOffset(_)
+        | FaultSettings::ClockJump(_)
+        | FaultSettings::ClockDrift(_)
+        | FaultSettings::StorageFull(_)
+        | FaultSettings::FileCorrupt(_)
+        | FaultSettings::FileTruncate(_)
+        | FaultSettings::PartitionBridge(_)
+        | FaultSettings::PartitionRing(_)
+        | FaultSettings::LateStart(_)
+        | FaultSettings::Preemption(_)
+        | FaultSettings::LostRequest(_)
+        | FaultSettings::ErrorReply(_)
+        | FaultSettings::Overlap(_)
+        | FaultSettings::ClientVanish(_) => 0,
     }
 }
 
@@ -286,7 +343,15 @@ fn place(
         {
             Some(host(STEP_PEER))
         }
-        _ => Some(host(STEP_NODE)),
+        Effect::Crash { .. }
+        | Effect::Pause { .. }
+        | Effect::SlowServices { .. }
+        | Effect::Storage(_)
+        | Effect::Terminate { .. }
+        | Effect::Command
+        | Effect::Clock(_)
+        | Effect::Cluster(_)
+        | Effect::Preempt { .. } => Some(host(STEP_NODE)),
     }
 }
 
