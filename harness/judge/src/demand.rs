@@ -33,12 +33,29 @@ impl Demand {
 
     /// Breaks a run that is weaker than demanded. One that would pass without showing the guarantee
     /// becomes inconclusive.
+    ///
+    /// | the run | `met` | its status |
+    /// |---|---|---|
+    /// | is certainly weaker than demanded | `Some(false)` | becomes broken |
+    /// | has all evidence, and the final counts that the demand needs | `Some(true)` | stays |
+    /// | is neither, and was held or not covered | `None` | becomes inconclusive |
+    /// | is neither, and was broken or inconclusive | `None` | stays |
+    ///
+    /// When a weakness is certain depends on its property:
+    ///
+    /// | property | certain if |
+    /// |---|---|
+    /// | duplicates | the harness did not fail |
+    /// | values | the counts are final, or the run is whole and has a wrong value |
+    /// | any other | the counts are final |
     pub fn apply(self, record: &mut Record) {
         let guarantee = self.guarantee;
         let observed = observed(record);
         let demanded = words::guarantee(&guarantee);
         let mut gaps = self.missing.iter().map(|(gap, _)| *gap);
         let doubt = gaps.find(|gap| gap.may_hide_a_violation());
+        // A run is whole if it was observed to its end and has a usable reference run. Its counts are
+        // final if, besides, no output is pending and no gap in the evidence may hide a violation.
         let is_whole = !self.is_unobserved && self.has_reference && !record.was_stopped();
         let is_final = is_whole && doubt.is_none() && record.counts.pending == 0;
         // A missing output may still come. A duplicate or a wrong value stays.
@@ -48,9 +65,11 @@ impl Demand {
             Property::Value => is_final || (is_whole && record.counts.wrong > 0),
             _ => is_final,
         });
+        // To show a guarantee takes more than to miss nothing: a count that is absent misses nothing.
         let uncounted = uncounted(&guarantee, record);
         let is_shown = is_final && self.missing.is_empty() && uncounted.is_none();
         let met = if missed.is_empty() { is_shown.then_some(true) } else { Some(false) };
+        // The record keeps the status that the claims alone gave, since the demand may replace it.
         let claim_status = Some(record.claim_status());
         record.demanded = Some(Demanded { guarantee, met, claim_status });
         if met == Some(false) {
@@ -65,6 +84,7 @@ impl Demand {
             record.unproven = doubt;
             record.grounds = Some(record.grounds());
         } else if met.is_none() && matches!(record.status, Status::Held | Status::NotCovered) {
+            // The reason is a gap that may hide a violation if there is one, and else the first gap.
             let first = self.missing.into_iter().find(|(gap, _)| doubt.is_none_or(|it| it == *gap));
             let (gap, why) = first.unwrap_or_else(|| {
                 let why = uncounted.unwrap_or("its counts are not final");

@@ -214,6 +214,7 @@ impl CaseVerdict {
 
     /// Notes what a run leaves unproven.
     fn add_doubts(&mut self, expected: &Expected, record: &Record) {
+        // An inconclusive run that merely tested nothing is harmless: other runs make up for it.
         if record.status == Status::Inconclusive {
             self.in_doubt |= record.casts_doubt();
             self.incomplete |= record.unproven == Some(Unproven::Failed);
@@ -223,6 +224,7 @@ impl CaseVerdict {
             self.incomplete |= demanded.met.is_none() || record.status == Status::Inconclusive;
             self.in_doubt |= demanded.met.is_none() && record.status == Status::Broken;
         }
+        // A history that lacks a bounded number leaves that bound unchecked, which is no pass.
         if let Some(history) = &record.history {
             let lacks_number = expected
                 .numbers
@@ -247,10 +249,21 @@ impl CaseVerdict {
 
     /// Judges the case.
     ///
-    /// It is broken if a run is not as expected, or if a check over all runs fails. Otherwise it is
-    /// inconclusive if no run reached a mark that must be reached. It is also inconclusive if no
-    /// run was conclusive or one may hide a violation, unless it expects inconclusive runs.
+    /// The first row that applies gives the status:
+    ///
+    /// | the runs | status |
+    /// |---|---|
+    /// | one [fails](Expected::fails) by itself, or a check over all of them fails | broken |
+    /// | none reached a mark that must be reached | inconclusive |
+    /// | none is conclusive, or one may hide a violation | inconclusive |
+    /// | one is not covered | not covered |
+    /// | none of these | held |
+    ///
+    /// The third row is skipped if the case expects inconclusive runs and none is incomplete. A run
+    /// that may hide a violation does not count if the case expects only a least number of broken
+    /// runs, has that many, and has no incomplete run.
     pub fn result(&self, expected: &Expected, name: CaseName) -> CaseResult {
+        // A case may expect inconclusive runs, but that does not excuse a run that could not be made.
         let accepts_inconclusive =
             expected.status == Some(Status::Inconclusive) && !self.incomplete;
         let has_conclusive_run =
@@ -262,6 +275,7 @@ impl CaseVerdict {
             if can_be_checked || accepts_inconclusive { self.checks(expected) } else { Vec::new() };
         let lacks_mark = self.reached.values().any(|runs| *runs == 0);
         let lacks_evidence = !has_conclusive_run || in_doubt;
+        // A failure comes first, because no missing evidence in another run undoes it.
         let status = if self.has_failed_run || checks.iter().any(|check| !check.held) {
             Status::Broken
         } else if lacks_mark || (lacks_evidence && !accepts_inconclusive) {

@@ -165,27 +165,47 @@ impl Decision {
 
 impl Findings {
     /// Decides. `expected` is the case whose expectations are checked, with the numbers of the run.
+    ///
+    /// The first row that applies gives the status:
+    ///
+    /// | # | the run | status |
+    /// |---|---|---|
+    /// | 1 | could not be made or observed | inconclusive |
+    /// | 2 | was cut at a limit, and shows no break or must break in a stated way | inconclusive |
+    /// | 3 | was ended before its stream | inconclusive |
+    /// | 4 | has a violation, or its system failed or never recovered | broken |
+    /// | 5 | broke a claim under faults that were drawn without regard to claims | not covered |
+    /// | 6 | had no fault with an effect | inconclusive |
+    /// | 7 | has a claimed guarantee, and lacks some [`Evidence`] | inconclusive |
+    /// | 8 | has no claimed guarantee | not covered |
+    /// | 9 | is none of these | held |
+    ///
+    /// From row 4 on, a run that was not cut is also broken if it misses an expectation.
     pub fn decide(mut self, expected: Option<(AnyCase, &Record)>) -> Decision {
+        // Row 1. If the harness failed, nothing that was recorded says anything about the system.
         if let Some(why) = self.evidence.harness_failure {
             return Decision::unjudged(Unproven::Failed, why, false);
         }
+        // A broken claim is a violation, unless the faults were drawn without regard to claims.
         if !self.beyond_claims {
             self.violations.append(&mut self.broken_claims);
         }
+        // A reference run that lacks outputs makes right outputs look wrong.
         if self.evidence.reference_is_partial {
             self.violations.clear();
             self.broken_claims.clear();
         }
         let failures = self.evidence.failures();
         let is_broken = !self.violations.is_empty() || !failures.is_empty();
-        // A violation stands however a run that was cut would have gone on. Nothing else does: its
-        // numbers meet no expectation, so they cannot show that it broke in the expected way.
+        // Row 2. A violation stands however a run that was cut would have gone on. Nothing else does:
+        // its numbers meet no expectation, so they cannot show that it broke in the expected way.
         let cut = self.evidence.cut_at_limit.clone();
         if let Some(why) = &cut
             && (!is_broken || expected.is_some_and(|(case, _)| expect::describes_a_break(case)))
         {
             return Decision::unjudged(Unproven::Failed, why.clone(), true);
         }
+        // Row 3. Promises are about the whole stream, so a part of it decides none.
         if let Some(why) = self.unfinished {
             return Decision::unjudged(Unproven::RecoveryUntested, why, true);
         }
@@ -194,6 +214,7 @@ impl Findings {
         let (gaps, mut missing): (Vec<_>, Vec<_>) = self.evidence.missing().into_iter().unzip();
         let doubt = gaps.iter().copied().find(|gap| gap.may_hide_a_violation());
         let is_covered = matches!(self.claimed, Claimed::Guarantee(_));
+        // Rows 4 to 9. A violation comes first, because missing evidence does not undo it.
         let (status, mut reasons) = if is_broken {
             for finding in &self.violations {
                 if !grounds.violations.contains(&finding.violation) {
@@ -216,11 +237,14 @@ impl Findings {
         } else {
             (Status::Held, Vec::new())
         };
+        // The verdict of the case must know whether this run may hide a violation, so such a gap
+        // goes before any other.
         let unproven = match status {
             Status::Inconclusive => doubt.or(gaps.first().copied()),
             Status::Broken => doubt,
             Status::Held | Status::NotCovered => None,
         };
+        // Expectations come last, because the status so far decides which of them are checked.
         let checks = expected
             .map_or_else(Vec::new, |(case, record)| expect::check_run(case, record, status));
         let failed: Vec<&Check> = checks.iter().filter(|check| !check.held).collect();

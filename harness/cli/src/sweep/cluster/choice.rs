@@ -131,8 +131,16 @@ impl<'a> Circumstances<'a> {
         in_series.len().min(SERIES_POINTS_MAX)
     }
 
-    /// Chooses at most `most` of the candidates. Among equals it takes a request before a reply,
-    /// and then the one nearest to `near_ns`.
+    /// Chooses at most `most` of the candidates, one at a time, until every circumstance is met.
+    ///
+    /// A later row decides only among candidates that are equal in the earlier ones:
+    ///
+    /// | | the next point is the one that |
+    /// |---|---|
+    /// | 1 | meets the most circumstances that no chosen point has met |
+    /// | 2 | is the step itself, and not the reply to it |
+    /// | 3 | is nearest to `near_ns` |
+    /// | 4 | comes last in `candidates` |
     pub fn choose(&self, candidates: &[usize], most: usize, near_ns: Nanos) -> Chosen {
         let points = self.steps.points;
         let mut unmet: BTreeSet<&Circumstance> =
@@ -201,11 +209,13 @@ impl<'a> Circumstances<'a> {
                     path.push(stop);
                 }
             }
+            // Equal paths get one number on all nodes, so that they are one circumstance.
             let unused = numbers.len();
             let number = *numbers.entry(path).or_insert(unused);
             for (index, _) in std::mem::replace(&mut previous, stretch) {
                 self.of_point[*index].push(Circumstance::NextPath(number));
             }
+            // The first calls of a step on a path may differ in effect, so each has a place.
             let mut rounds: BTreeMap<usize, Vec<usize>> = BTreeMap::new();
             for (index, step) in stretch {
                 let calls = rounds.entry(*step).or_default();
@@ -213,6 +223,7 @@ impl<'a> Circumstances<'a> {
                 let round = calls.len().min(ROUNDS_MAX);
                 self.of_point[*index].push(Circumstance::Place(number, round));
             }
+            // A write that a sync follows ends no transaction, so it needs no place in a series.
             let synced = self.synced_writes(stretch);
             for (step, mut calls) in rounds {
                 calls.retain(|index| !synced.contains(index));
@@ -252,6 +263,15 @@ impl<'a> Circumstances<'a> {
     /// `each_time` has the calls of one step for each input that took the same path through the
     /// program. Messages whose number varies are a loop. The writes of a transaction vary with the
     /// pages that it touches.
+    ///
+    /// If an input has more than [`ROUNDS_MAX`] calls, these get a place in a series:
+    ///
+    /// | the calls are | those with a place |
+    /// |---|---|
+    /// | locks of a file | the first [`LOCKS_MAX`] |
+    /// | other operations on a file | all |
+    /// | sends, equally many for each input and at most [`SERIES_POINTS_MAX`] | all |
+    /// | anything else | none |
     fn add_series(&mut self, path: usize, each_time: &[Vec<usize>]) {
         let is_steady = each_time.iter().all(|calls| calls.len() == each_time[0].len());
         for calls in each_time.iter().filter(|calls| calls.len() > ROUNDS_MAX) {

@@ -30,10 +30,13 @@ pub fn collect(spec: &ClusterSpec, run: &Recorded, expectation: &Expectation) ->
     let observation = &run.application;
     let held: Vec<String> = held_work(run, expectation).into_iter().map(|(_, what)| what).collect();
     let after_healing = after_healing(spec, run, &expectation.plain);
+    // Held work is stuck only once the outputs are quiet. Until then the run is merely pending.
     let stuck = match observation.quiet_for_ns {
         Some(quiet_ns) if !held.is_empty() => Some(stuck(spec, run, held, quiet_ns)),
         _ => None,
     };
+    // The reference run cannot say what is right for an output without a view, or for an input
+    // that it never accepted.
     let views = &expectation.shape.views;
     let without_view = views.iter().find_map(|view| view.clone().err());
     let untested = spec.application.as_ref().and_then(|it| never_accepted(it, &expectation.plain));
@@ -97,6 +100,20 @@ fn reused_key(plain: &Recorded) -> Option<String> {
 
 /// Whether the last input, which was held back until the faults had healed, was handled as it is
 /// without faults.
+///
+/// The first row that applies gives the result. A request has *failed* if it has an error, was not
+/// acknowledged, and was not rejected in both runs. The first such request of the last input decides.
+///
+/// | the run | result |
+/// |---|---|
+/// | has a node that did not get ready | not seen |
+/// | has no fault that started | served |
+/// | held no input back | untested |
+/// | has a failed request, and its long outage is excused | not seen |
+/// | is deterministic, and the failed request was tried for [`LongOutage::AMPLE_NS`] | never |
+/// | has any other failed request | not seen |
+/// | changed no output after the last input, though the run without faults did | not seen |
+/// | is none of these | served |
 fn after_healing(spec: &ClusterSpec, run: &Recorded, plain: &Recorded) -> AfterHealing {
     if !run.not_ready.is_empty() {
         return AfterHealing::NotSeen(format!(
@@ -124,6 +141,7 @@ fn after_healing(spec: &ClusterSpec, run: &Recorded, plain: &Recorded) -> AfterH
         if let Some(LongOutage::Excused(excuse)) = &run.long_outage {
             return AfterHealing::NotSeen(format!("the last input failed with: {why}; {excuse}"));
         }
+        // "Never" is a violation, so it needs ample time, and a clock that a busy machine cannot slow.
         return if spec.deterministic && probe.tried_for_ns >= LongOutage::AMPLE_NS {
             AfterHealing::Never(format!(
                 "the application never recovered: after the faults had healed, its last input failed \
@@ -136,6 +154,7 @@ fn after_healing(spec: &ClusterSpec, run: &Recorded, plain: &Recorded) -> AfterH
             ))
         };
     }
+    // An answer alone shows no recovery: the worker behind the application's front may be dead.
     let normal_probe_ns = plain.application.probe_ns.unwrap_or(Nanos::MAX);
     if changes_after(plain, normal_probe_ns) && !changes_after(run, probe_ns) {
         let why = "the last input was sent after the faults had healed, and led to no output";

@@ -67,11 +67,18 @@ impl Trial {
 impl Search<'_> {
     /// Tries the likely copies first. Then it adds one copy at a time to the nearest trial.
     ///
+    /// | the search ends when | `is_complete` |
+    /// |---|---|
+    /// | a trial has no difference | yes |
+    /// | no trial has a message left of which one more copy is worth trying | yes |
+    /// | it has made [`TRIALS_MAX`] trials, and a further one is worth trying | no |
+    ///
     /// # Errors
     /// Returns why a reference run has no result.
     pub fn run(&self) -> Result<Trials, String> {
         let mut list: Vec<Trial> = Vec::new();
         let is_new = |list: &[Trial], copies: &[u32]| list.iter().all(|it| it.copies != copies);
+        // These are taken from the end: one copy of each message, then the most, then the fewest.
         let mut likely = vec![self.copies.fewest(), self.copies.most(), self.copies.once()];
         loop {
             if list.last().is_some_and(|trial| trial.count() == 0) {
@@ -83,6 +90,7 @@ impl Search<'_> {
                 }
                 continue;
             }
+            // Every trial has left differences, and the one with the fewest is the best start.
             let open = list.iter().enumerate().filter(|(_, trial)| !trial.to_raise.is_empty());
             let Some((nearest, _)) = open.min_by_key(|(_, trial)| trial.count()) else {
                 return Ok(Trials { list, is_complete: true });
@@ -93,6 +101,7 @@ impl Search<'_> {
             if !is_new(&list, &copies) {
                 continue;
             }
+            // Each trial costs a reference run, and the combinations can be too many to try.
             if list.len() == TRIALS_MAX {
                 return Ok(Trials { list, is_complete: false });
             }
@@ -114,8 +123,10 @@ impl Search<'_> {
         };
         let is_same = |output: &usize| trial.state.rows[*output] == parent.state.rows[*output];
         if is_repeated && self.group.iter().all(is_same) {
+            // The application ignored the copy, so the search goes on from the parent alone.
             trial.to_raise.clear();
         } else if is_repeated && self.group.iter().any(outgrows) {
+            // An output that may lose nothing already has fewer rows than this trial gives.
             trial.closed.insert(message);
             trial.to_raise.retain(|other| *other != message);
         }
@@ -152,6 +163,7 @@ impl Search<'_> {
         let has_right_rows = |output: usize| {
             place_of(output).is_some_and(|place| all[place].violations(&self.outputs[output]) == 0)
         };
+        // A lost or repeated row also breaks its links, and would be reported twice.
         let mut links = Vec::from_iter(&self.shape.links);
         links.retain(|link| link.slots.iter().all(|slot| has_right_rows(slot.output)));
         let mut broken: Vec<BrokenLink> =
@@ -159,6 +171,7 @@ impl Search<'_> {
         if broken.is_empty() {
             broken = joined_links(&links, self.outputs, self.observed, right);
         }
+        // Times can be compared with those of the reference run only if both runs have one clock.
         for slot in &self.shape.steady_times {
             if self.has_same_clock && has_right_rows(slot.output) {
                 let colliding = colliding_times(slot, self.observed, right);

@@ -41,6 +41,7 @@ impl Comparison<'_> {
         if late.is_empty() || is_right(&in_order) {
             return Ok(in_order);
         }
+        // The order in which the inputs were sent again counts only if it explains everything.
         let as_sent = Comparison { late: &late, ..*self }.explain_in_one_order(group);
         Ok(as_sent.ok().filter(is_right).unwrap_or(in_order))
     }
@@ -50,6 +51,7 @@ impl Comparison<'_> {
         let excuses = Excuses { comparison: self, shape: &shape, group };
         let chosen = self.choose(&trials, &excuses)?;
         let is_explained = self.violations(group, &chosen.differences) == 0;
+        // If the search gave up without an explanation, an untried combination may be the right one.
         let mut outputs = self.with_search(&shape, group, |search| {
             if trials.is_complete || is_explained {
                 self.against(search, chosen)
@@ -57,6 +59,7 @@ impl Comparison<'_> {
                 Ok(self.against_all(search, &trials))
             }
         })?;
+        // Step 4 keeps a difference that the fault may not have made from accusing the application.
         excuses.apply(&mut outputs, &chosen.state)?;
         if !is_explained {
             self.with_search(&shape, group, |search| {
@@ -65,6 +68,7 @@ impl Comparison<'_> {
                 excuses.excuse_requeued(&mut outputs, &chosen.copies, explains);
             });
         }
+        // Step 5 checks what a comparison of rows alone cannot see: their order and their files.
         let right = self.with_copies(&chosen.copies)?;
         for (number, compared) in group.iter().zip(&mut outputs) {
             row_order::check(self, *number, &right, compared);
@@ -93,6 +97,8 @@ impl Comparison<'_> {
             let mut each = group.iter().zip(&nearest.expect("there is a trial").differences);
             each.any(|(output, found)| matters(*output, found))
         };
+        // A column that only numbers the rows differs when inputs change places. A run with the
+        // inputs reversed shows such columns.
         if differs(&trials, &|output, found| may_be_by_order(&self.outputs()[output], found)) {
             let reversed = (self.references)(&Variation::Reversed)?;
             if let Some(refined) = shape.with_row_numbers(self.outputs(), &reversed, self.run) {
@@ -128,6 +134,16 @@ impl Comparison<'_> {
     }
 
     /// Step 3. Only a certain violation accuses, so those count first.
+    ///
+    /// A later row decides only among trials that are equal in the earlier ones:
+    ///
+    /// | rank | the chosen trial has |
+    /// |---|---|
+    /// | 0 | no certain violation: none that another order or pending work could explain |
+    /// | 1 | the fewest violations |
+    /// | 2 | the fewest differences, including those that the guarantees allow |
+    ///
+    /// Among equals, it is the one that was made first.
     fn choose<'t>(&self, trials: &'t Trials, excuses: &Excuses) -> Result<&'t Trial, String> {
         let group = excuses.group;
         let mut ranks = Vec::new();
@@ -135,6 +151,8 @@ impl Comparison<'_> {
             let violations = self.violations(group, &trial.differences);
             ranks.push([violations, violations, trial.count()]);
         }
+        // Rank 0 can cost reference runs. It changes nothing if there is only one trial, or if a
+        // trial has no violation at all.
         if ranks.len() > 1 && ranks.iter().all(|[violations, ..]| *violations > 0) {
             for (rank, trial) in ranks.iter_mut().zip(&trials.list) {
                 let mut certain = excuses.without_order(&trial.differences)?;
@@ -151,6 +169,16 @@ impl Comparison<'_> {
     }
 
     /// The differences from one trial. A guarantee end to end also counts what its resends add.
+    ///
+    /// The *lenient* differences are those from the trial, and the *strict* ones those from the same
+    /// trial with at most one copy of each message. The first row that applies decides:
+    ///
+    /// | the output | differences |
+    /// |---|---|
+    /// | strictly differs only in links, and one of those is no measure | strict |
+    /// | is not judged end to end | lenient |
+    /// | violates its guarantee leniently, but not strictly | lenient |
+    /// | any other | strict |
     fn against(&self, search: &Search, trial: &Trial) -> Result<Vec<Compared>, String> {
         let once = at_most_once(&trial.copies);
         let without_resends = if once == trial.copies {
