@@ -1,8 +1,7 @@
 //! Samples the points of a run for the aimed search of a cluster, which aims later faults at them.
 //!
-//! A run has up to half a million points, and few of each step are kept. An *episode* is a
-//! group of faults and bursts that belong together, and an *edge* is a time at which one of them
-//! starts, or a fault ends.
+//! A run has up to half a million points, and few of each step are kept. The words *episode*, *edge*
+//! and *sighting* are defined in `harness/runner/src/explore/fault_search/aimed/cluster/mod.rs`.
 
 use aftermath_core::cluster::{CLIENTS, ClusterSpec};
 use aftermath_core::faults::Keeps;
@@ -21,7 +20,7 @@ const SAME_MOMENT_NS: Nanos = 5 * MILLISECOND;
 /// A change of a file belongs to the same work as a rename if it comes within this time.
 const AFTER_RENAME_NS: Nanos = 100 * MILLISECOND;
 
-/// One point of a step.
+/// What the search needs to know to aim a fault at the same point in a later run.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Sighting {
     /// The role and the step. Messages of an unknown protocol share a class if their sizes are close.

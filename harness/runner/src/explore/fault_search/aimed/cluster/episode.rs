@@ -76,7 +76,7 @@ impl Episode {
         of_faults.chain(of_bursts).max().unwrap_or(0)
     }
 
-    /// The times at which something begins or ends in every run of the episode, in order, from 0.
+    /// Its [edges](super#words), in order, from 0.
     pub fn edges(&self) -> Vec<Nanos> {
         let mut edges = vec![0];
         for (fault, Start { earliest_ns, latest_ns }) in self.faults.iter().zip(self.starts()) {

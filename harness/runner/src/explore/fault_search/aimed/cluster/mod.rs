@@ -6,6 +6,25 @@
 //! after which an earlier run has shown a step, and adds a fault at that step. It names the step by
 //! role and within a window, so it also works where another node leads.
 //!
+//! # Words
+//!
+//! Take a search in which faults may start during 24 s, and a cluster whose nodes rename a file 30 ms
+//! after they start.
+//!
+//! - A *tempo* is what the faults of one run are drawn from: the kinds that it uses, and the length
+//!   that sets their scale. Our run draws a twelfth of the 24 s, so its episodes have faults of up to
+//!   2 s. One episode crashes `n1` at its start, for 1 s.
+//! - An *edge* is a time that is the same in every run of an episode: its start, the start or end of
+//!   a fault with a fixed time, or the start of a burst. Our episode has edges at 0 s and 1 s.
+//! - A *sighting* is one point at which a run showed a step or a kind of log line, counted from the
+//!   last edge. Here it is the rename at 1.03 s: the first by `n1` since the edge at 1 s.
+//! - A *shot* is a sighting with a kind of fault to try there, such as a power loss at that rename. A
+//!   later run repeats the crash, and the power loss waits for the rename from the edge at 1 s.
+//! - A *trap* is a shot that is set without repeating its episode. The power loss waits beside the
+//!   random episodes of a run, from one of their restarts on, and springs if the rename comes.
+//!
+//! # Files
+//!
 //! | step | file |
 //! |---|---|
 //! | choose the style of a run, so that each style gets its share of the CPU time | `styles` |

@@ -45,7 +45,7 @@ const SAME_PLACE: u64 = 3;
 /// The most faults of a run with long faults.
 const LONG_FAULTS_MAX: u32 = 12;
 
-/// What the faults of one run are drawn from.
+/// The [tempo](super#words) of one run.
 pub struct Tempo<'a> {
     pub swarm: &'a Swarm,
     pub spec: &'a ClusterSpec,

@@ -38,7 +38,7 @@ const AFTER_RENAME_WEIGHT: u64 = 32;
 /// A handover is so many times likelier if its node has been away, and so has had to catch up.
 const CATCH_UP_FACTOR: u64 = 4;
 
-/// A kind of fault for a step.
+/// A [shot](super#words).
 #[derive(Clone)]
 pub struct Shot {
     pub sighting: Arc<Sighting>,
@@ -202,8 +202,7 @@ pub fn add(base: &Episode, shot: &Shot, tempo: &Tempo, draw: &mut Draw) -> Optio
     Some(episode)
 }
 
-/// A fault that waits for a step within a window, whatever leads to the step. It is `None` if the
-/// kind has no target there.
+/// The faults of a trap with this window. It is `None` if the kind has no target there.
 pub fn trap(
     [from_ns, until_ns]: [Nanos; 2],
     shot: &Shot,

@@ -1,4 +1,4 @@
-//! Sets traps: faults that wait for a step while the episodes of a run go on.
+//! Sets [traps](super#words).
 //!
 //! Repeating an episode for one aimed fault takes seconds of a run. Many steps follow any crash or
 //! election, though, so a fault can wait for one at no cost. The recovery from a trap often springs
