@@ -3,7 +3,7 @@
 
 use super::exit::Exit;
 use super::output::complain;
-use aftermath_runner::explore::campaign::INTERRUPTED;
+use aftermath_runner::explore::interrupt::INTERRUPTED;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 /// Returns a flag that Ctrl-C sets from now on.

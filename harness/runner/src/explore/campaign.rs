@@ -4,6 +4,7 @@
 //! A campaign keeps hashes and outputs, but no traces. `replay` runs one run again with its trace.
 
 use super::application_steps::SteppedApplication;
+use super::interrupt::INTERRUPTED;
 use crate::admission::take_turn;
 use crate::explore::choice::{Shared, family, timeline, with_sharing, with_subject};
 use crate::explore::cluster_search::ClusterSearch;
@@ -24,7 +25,7 @@ use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
 use std::ops::Range;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, LazyLock, Mutex};
+use std::sync::{Arc, Mutex};
 
 /// Most runs of a campaign that keeps its records in memory.
 pub const KEPT_MAX: u64 = 5_000_000;
@@ -91,10 +92,6 @@ pub struct Unit<'a> {
     of: &'a Block<'a>,
     seed: u64,
 }
-
-/// Set by the command line when the user interrupts. The further runs of a seed then do not start, and
-/// its unit counts as not begun.
-pub static INTERRUPTED: LazyLock<Arc<AtomicBool>> = LazyLock::new(Arc::default);
 
 /// Checks that the backend of a case supports `--world`.
 ///

@@ -4,6 +4,7 @@
 //! |---|---|
 //! | `calls` | the numbers of system calls |
 //! | `layouts` | the places of fields in the kernel's structures, and the size of a page |
+//! | `lent_word`, `requests` | what the next two share |
 //! | `x86_64`, `aarch64` | registers, instructions, and how a thread is lent the time |
 //!
 //! The last two have the same items, which [`super::step`] passes on. Clock faults and failed syncs
@@ -11,6 +12,10 @@
 
 pub mod calls;
 pub mod layouts;
+#[cfg(all(any(target_arch = "x86_64", target_arch = "aarch64"), target_env = "gnu"))]
+pub(super) mod lent_word;
+#[cfg(all(any(target_arch = "x86_64", target_arch = "aarch64"), target_env = "gnu"))]
+pub(super) mod requests;
 
 #[cfg(all(target_arch = "x86_64", target_env = "gnu"))]
 #[path = "x86_64/mod.rs"]

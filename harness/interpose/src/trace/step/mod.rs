@@ -3,19 +3,21 @@
 
 mod signals;
 mod start;
-pub(super) mod time;
+mod time;
 mod trial;
 
 pub use super::arch::Written;
+pub use super::arch::lent_word::EPOCH_NS;
 pub use super::arch::own::{
     COUNTER_READ, CounterTrap, INSTRUCTION_BYTES, LENDING_PLACE, Place, Registers, WRITTEN_BYTES,
     answer_counter_read, can_step, written_by,
 };
 pub use super::tracee::Tracee;
 pub use start::{Filter, spawn};
-pub use time::{EPOCH_NS, Loader, lend_monotonic_time, lend_time, lent_time};
+pub use time::{Loader, lend_monotonic_time, lend_time, lent_time};
 pub use trial::refused_calls;
 
+use super::arch::requests::checked;
 use super::syncs::{self, Entered, SyncCall};
 use super::threads::RETURNED;
 use super::tracee::Call;
@@ -56,10 +58,6 @@ pub fn wait(tracee: Option<Tracee>) -> io::Result<(Tracee, Stop)> {
     Ok((Tracee(id), stop))
 }
 
-pub(super) fn checked(result: c_long) -> io::Result<c_long> {
-    if result < 0 { Err(io::Error::last_os_error()) } else { Ok(result) }
-}
-
 impl Tracee {
     pub fn id(self) -> pid_t {
         self.0
@@ -83,27 +81,6 @@ impl Tracee {
     /// Lets it execute one instruction, after which it stops with `SIGTRAP`.
     pub fn single_step(self) -> io::Result<()> {
         self.request(PTRACE_SINGLESTEP, 0, 0)
-    }
-
-    /// # Safety
-    /// The request must write at most one `T`, of which any bytes must be valid.
-    pub(super) unsafe fn get<T>(self, request: c_uint, address: usize) -> io::Result<T> {
-        // SAFETY: the caller vouches for both.
-        unsafe {
-            let mut value: T = std::mem::zeroed();
-            checked(ptrace(request, self.0, address, &raw mut value)).map(|_| value)
-        }
-    }
-
-    /// The bytes of a set of registers.
-    pub(super) fn register_set(self, set: usize) -> io::Result<Vec<u8>> {
-        const BYTES_MAX: usize = 16 << 10;
-        let mut bytes = vec![0; BYTES_MAX];
-        let mut buffer = iovec { iov_base: bytes.as_mut_ptr().cast(), iov_len: bytes.len() };
-        // SAFETY: the kernel writes at most `iov_len` bytes to `bytes`, and their number to `buffer`.
-        checked(unsafe { ptrace(PTRACE_GETREGSET, self.0, set, &raw mut buffer) })?;
-        bytes.truncate(buffer.iov_len);
-        Ok(bytes)
     }
 
     /// The new thread, after [`Stop::Cloned`].

@@ -1,20 +1,13 @@
 //! Reading virtual time without a stop. Most calls of a server read the clock, so the tracer lends
-//! each thread the time in a word that programs leave alone. The lowest five bits count the reads that
-//! remain. After those, the vDSO makes a system call.
+//! each thread the time in a word that programs leave alone. After a few reads, the vDSO makes a
+//! system call.
 
 use super::{Registers, Tracee};
+use crate::trace::arch::lent_word::{NO_DATE_BIT, READ_NS, READS};
 use crate::trace::arch::own::{hidden_functions, start_program, vdso_code};
 use crate::trace::vdso::{Vdso, auxiliary};
 use std::io;
 
-/// What the wall clock shows when the monotonic clock shows 0: an hour before 2027.
-pub const EPOCH_NS: i64 = 1_798_758_000_000_000_000;
-
-pub const READS: u64 = 31;
-/// One less than a multiple of 32, so that adding it also counts the read.
-pub const READ_NS: u64 = 63;
-/// If this bit is set, the vDSO makes a system call for the date.
-pub const NO_DATE_BIT: u32 = 46;
 /// For a GS base, the kernel takes only an address of user space, which ends a page below bit 47.
 const LENT_MAX: i64 = (1 << NO_DATE_BIT) - (1 << 16);
 

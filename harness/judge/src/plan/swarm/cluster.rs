@@ -20,7 +20,7 @@ const STRETCH: u64 = 16;
 const PARTITION_WEIGHT: usize = 3;
 
 /// Whether `all_at_once` applies to a kind. Such a kind leaves each node what it has synced.
-fn may_hit_all_at_once(kind: &FaultEntry) -> bool {
+fn may_hit_all_nodes(kind: &FaultEntry) -> bool {
     matches!((kind.default)(), FaultSettings::ProcessCrash(_) | FaultSettings::PowerLoss(_))
 }
 
@@ -119,7 +119,7 @@ impl FaultSpace for Cluster<'_> {
         if (kind.default)().effect().splits_nodes() {
             return Some(all_of(&self.members));
         }
-        if swarm.all_at_once && may_hit_all_at_once(kind) && draw.below(self.on_all_nodes) == 0 {
+        if swarm.all_at_once && may_hit_all_nodes(kind) && draw.below(self.on_all_nodes) == 0 {
             return Some(self.all_nodes());
         }
         let cut_off = match draw.below(6) {

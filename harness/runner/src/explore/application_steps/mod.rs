@@ -7,7 +7,7 @@ mod growth;
 mod instants;
 
 use super::real_runs::RealRuns;
-use crate::explore::campaign::INTERRUPTED;
+use crate::explore::interrupt::INTERRUPTED;
 use crate::judge::record::RunId;
 use crate::plan::swarm::hosts::end;
 use crate::subject::JudgedRun;

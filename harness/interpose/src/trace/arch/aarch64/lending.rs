@@ -4,13 +4,12 @@
 //! leaves that word empty, and programs have no pointer to it. All threads can share it, because only
 //! one runs at a time. With fixed addresses, it is at the same place in every process.
 
-use super::Registers;
-use crate::trace::step::time::{EPOCH_NS, NO_DATE_BIT, READ_NS, READS};
+use super::registers::{LENT_ADDRESS, Registers};
+use crate::trace::arch::lent_word::{EPOCH_NS, NO_DATE_BIT, READ_NS, READS};
 use crate::trace::tracee::Tracee;
 use crate::trace::vdso::{CODE_BYTES, Vdso, auxiliary};
 use libc::*;
 use std::io;
-use std::sync::OnceLock;
 
 /// For the message about a program that uses it.
 pub const LENDING_PLACE: &str = "the last word of its stack";
@@ -28,8 +27,6 @@ const HWCAP2_RNG: i64 = 1 << 16;
 
 /// The set of registers that says which keys sign pointers. They are drawn anew for each program.
 const NT_ARM_PAC_ENABLED_KEYS: usize = 0x40a;
-
-static LENT_ADDRESS: OnceLock<u64> = OnceLock::new();
 
 std::arch::global_asm!(
     ".pushsection .rodata.aftermath_virtual_vdso, \"a\"",
@@ -90,11 +87,6 @@ pub fn vdso_code() -> &'static [u8; CODE_BYTES] {
 /// The functions that the vDSO must not offer, so that programs make a system call.
 pub fn hidden_functions() -> Vec<&'static str> {
     vec!["getrandom"]
-}
-
-/// `None` until the first program has started.
-pub(super) fn lent_address() -> Option<u64> {
-    LENT_ADDRESS.get().copied()
 }
 
 /// Prepares a process that has just loaded a program, and has got the `vdso`.

@@ -3,11 +3,14 @@
 //! The kernel keeps the number of a call apart from the registers, and a change of x8 has no effect on
 //! it. The result overwrites the first argument in x0. So both are kept here from the entry.
 
-use super::lending::lent_address;
-use crate::trace::step::checked;
+use crate::trace::arch::requests::checked;
 use crate::trace::tracee::Tracee;
 use libc::*;
 use std::io;
+use std::sync::OnceLock;
+
+/// The address of the word with the lent time. It is set when the first program starts.
+pub(super) static LENT_ADDRESS: OnceLock<u64> = OnceLock::new();
 
 /// The length of every instruction.
 pub(super) const INSTRUCTION: u64 = 4;
@@ -94,7 +97,7 @@ impl Tracee {
         let ((general, is_64_bit), (number, _)) =
             unsafe { (self.get_set::<user_regs_struct>(GENERAL)?, self.get_set(CALL_NUMBER)?) };
         // A program that has its stack elsewhere is refused when it starts.
-        let lent = lent_address().and_then(|address| self.read(address).ok());
+        let lent = LENT_ADDRESS.get().and_then(|address| self.read(*address).ok());
         let [lent] = lent.unwrap_or_default().map(|word| word as u64);
         Ok(Registers { general, number, first_argument: general.regs[0], is_64_bit, lent })
     }
@@ -102,7 +105,7 @@ impl Tracee {
     pub fn set_registers(self, registers: &Registers) -> io::Result<()> {
         self.put_set(GENERAL, &registers.general)?;
         self.put_set(CALL_NUMBER, &registers.number)?;
-        lent_address().map_or(Ok(()), |address| self.write(address, &[registers.lent as i64]))
+        LENT_ADDRESS.get().map_or(Ok(()), |address| self.write(*address, &[registers.lent as i64]))
     }
 
     /// Its floating-point and vector registers.

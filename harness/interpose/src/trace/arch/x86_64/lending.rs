@@ -1,7 +1,7 @@
 //! A thread is lent the time in its GS base, a register that Linux programs leave alone.
 
 use super::Registers;
-use crate::trace::step::time::{EPOCH_NS, NO_DATE_BIT, READ_NS, READS};
+use crate::trace::arch::lent_word::{EPOCH_NS, NO_DATE_BIT, READ_NS, READS};
 use crate::trace::tracee::Tracee;
 use crate::trace::vdso::{CODE_BYTES, Vdso, entries};
 use std::io;

@@ -1,6 +1,6 @@
 //! The registers of a stopped thread, by their meaning for a system call.
 
-use crate::trace::step::checked;
+use crate::trace::arch::requests::checked;
 use crate::trace::tracee::Tracee;
 use libc::*;
 use std::io;
