@@ -10,7 +10,7 @@ pub const MEMORY_BYTES: i64 = 8 << 30;
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Volatile {
     Fixed(&'static str),
-    /// Every number after the first word of a line is 0.
+    /// Every number after the first word of a line is a constant, which is mostly 0.
     Counters,
     Processors,
     Online,
@@ -76,7 +76,11 @@ impl Volatile {
         };
         match self {
             Volatile::Fixed(text) => text.into(),
-            Volatile::Counters => by_line(&|_, line| Some(with_numbers(line, 0))),
+            Volatile::Counters => by_line(&|key, line| match key {
+                // On aarch64, Redis takes a 0 after a fork for a bug of the kernel, and exits.
+                "Shared_Dirty" => Some(with_numbers(line, 4)),
+                _ => Some(with_numbers(line, 0)),
+            }),
             Volatile::Processors => {
                 by_line(&|key, _| (key == "cpu MHz").then(|| "cpu MHz\t\t: 1000.000".into()))
             }
@@ -188,6 +192,8 @@ mod tests {
         assert_eq!(stat.unwrap(), "9 (a) b) S 1 9 9 0 -1 0 0 0 0 0 0 0 0 0 20\n");
         let status = shown("/proc/9/status", "PPid:\t1\nVmRSS:\t  812 kB\n");
         assert_eq!(status.unwrap(), "PPid:\t1\nVmRSS: 16384 kB\n");
+        let mappings = shown("/proc/9/smaps", "Rss:  812 kB\nShared_Dirty:  64 kB\n");
+        assert_eq!(mappings.unwrap(), "Rss: 0 kB\nShared_Dirty: 4 kB\n");
         let pressure = shown("/proc/pressure/cpu", "some avg10=1.25 total=99\n");
         assert_eq!(pressure.unwrap(), "some avg10=0 total=0\n");
         let mounts = shown("/proc/9/mountinfo", "731 702 0:64 /run-8 /run rw - tmpfs t rw,uid=7\n");
