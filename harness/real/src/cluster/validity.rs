@@ -73,16 +73,19 @@ pub fn file_outside(run: &Run, node: &Node) -> Option<String> {
 /// A file that a node from an image may have written during the load, and that is not on its disk. A
 /// write to a mapped file may not have changed its date yet, so open files count too.
 fn file_outside_volumes(node: &Node, image: &Unpacked) -> Option<String> {
-    let is_in_bind_mount = |file: &PathBuf| {
+    let source_of = |file: &PathBuf| {
         let volume = image.volumes.iter().rfind(|volume| file.starts_with(&volume.target));
-        volume.is_some_and(|volume| matches!(volume.source, VolumeSource::Bind(_)))
+        volume.map(|volume| &volume.source)
     };
-    let file = Written::by(node.name(), image).since(&node.disk.lock().layer_before_load).or_else(
-        || {
-            let processes = node.running()?.processes().into_iter().skip(1);
-            processes.flat_map(written_files).filter(is_in_bind_mount).min()
-        },
-    )?;
+    let is_in_bind_mount = |file: &PathBuf| matches!(source_of(file), Some(VolumeSource::Bind(_)));
+    // Another node may have written a file of a shared volume, so those come last.
+    let is_shared = |file: &PathBuf| matches!(source_of(file), Some(VolumeSource::Shared(_)));
+    let written = Written::by(node.name(), image);
+    let changed = written.since(&node.disk.lock().layer_before_load).cloned().min_by_key(is_shared);
+    let file = changed.or_else(|| {
+        let processes = node.running()?.processes().into_iter().skip(1);
+        processes.flat_map(written_files).filter(is_in_bind_mount).min()
+    })?;
     Some(printable(&file.display().to_string()))
 }
 

@@ -68,10 +68,10 @@ impl Written {
         self.0.is_empty()
     }
 
-    /// The first file that is new or has changed, or else the first that is gone.
-    pub fn since(&self, earlier: &Written) -> Option<PathBuf> {
-        let mut paths = self.0.keys().chain(earlier.0.keys());
-        paths.find(|path| self.0.get(*path) != earlier.0.get(*path)).cloned()
+    /// The files that are new, have changed or are gone.
+    pub fn since<'a>(&'a self, earlier: &'a Written) -> impl Iterator<Item = &'a PathBuf> {
+        let paths = self.0.keys().chain(earlier.0.keys());
+        paths.filter(|path| self.0.get(*path) != earlier.0.get(*path))
     }
 
     /// A folder has a layer with its changes, and a single file is a copy.

@@ -61,8 +61,9 @@ pub fn start_and_stop(run: &Run, has_programs: bool) -> Result<()> {
     in_parallel(&servers, |node| stop(node));
 
     let mut mounts = images.iter().zip(&mounted);
-    let has_changed_mount = mounts
-        .any(|(image, before)| Written::anywhere_in_bind_mounts(image).since(before).is_some());
+    let has_changed_mount = mounts.any(|(image, before)| {
+        Written::anywhere_in_bind_mounts(image).since(before).next().is_some()
+    });
     // What a program writes over its image is also lost by `docker compose down`.
     let has_changed_image =
         databases.iter().any(|node| !Written::over_image(node.name()).is_empty());
