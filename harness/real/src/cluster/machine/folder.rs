@@ -54,6 +54,7 @@ fn named_files(text: &str) -> Vec<&str> {
 
 /// Checks the way to a folder, and to these files in it.
 pub fn lack(folder: &Path, files: &[&str]) -> Option<Lack> {
+    let folder = &folder.canonicalize().ok()?;
     let mut paths = BTreeSet::new();
     let files = files.iter().map(|file| folder.join(file));
     for target in files.chain([folder.to_path_buf()]).filter_map(|path| path.canonicalize().ok()) {
