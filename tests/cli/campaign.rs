@@ -136,11 +136,11 @@ fn joined_parts_give_the_report_of_the_whole_campaign() {
     let shards = ["3/3", "1/3", "2/3"].map(|shard| {
         let out = scratch.at(&shard.replace('/', "-of-"));
         let ran = campaign(path, &out, &["--shard", shard]);
-        assert!(
-            ran.stdout.contains("cases with missing runs have no overall verdict"),
-            "{}",
-            ran.stdout
-        );
+        let verdict = match ran.code {
+            Some(1) => "the broken ones stand, and the missing ones may break too",
+            _ => "cases with missing runs have no overall verdict",
+        };
+        assert!(ran.stdout.contains(verdict), "{}", ran.stdout);
         assert!(matches!(ran.code, Some(0 | 1)), "{ran:?}");
         format!("{out}/records.jsonl")
     });
