@@ -80,6 +80,7 @@ fn the_setting_of_a_record_shows_no_secret() {
     let setting = service_setting(&good(read(WITH_SECRETS)).services[0], Path::new("."));
     assert!(!format!("{setting:?}").contains("hush"), "{setting:?}");
     let vars = [
+        r#"CREATE_SUPERUSER = "ann:***""#,
         r#"DB_PASSWORD = "***""#,
         r#"PARTITION_KEY = "customer""#,
         r#"STRIPE_API_KEY = "***""#,
