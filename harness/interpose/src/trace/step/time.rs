@@ -4,12 +4,17 @@
 
 use super::{Registers, Tracee};
 use crate::trace::arch::lent_word::{NO_DATE_BIT, READ_NS, READS};
-use crate::trace::arch::own::{hidden_functions, start_program, vdso_code};
-use crate::trace::vdso::{Vdso, auxiliary};
+use crate::trace::arch::own::{hidden_functions, start_program};
+use crate::trace::vdso::{CODE_BYTES, Vdso, auxiliary};
 use std::io;
 
 /// For a GS base, the kernel takes only an address of user space, which ends a page below bit 47.
 const LENT_MAX: i64 = (1 << NO_DATE_BIT) - (1 << 16);
+
+// SAFETY: the assembly in each processor's `lending.rs` defines it, with this length.
+unsafe extern "C" {
+    safe static aftermath_virtual_vdso: [u8; CODE_BYTES];
+}
 
 /// Lets a thread read the clock a few times, from this monotonic time on; `None`: not at all.
 pub fn lend_time(registers: &mut Registers, now_ns: Option<i64>) {
@@ -33,7 +38,7 @@ pub struct Loader(Vdso);
 
 impl Loader {
     pub fn new() -> io::Result<Loader> {
-        Vdso::with(vdso_code(), &hidden_functions()).map(Loader)
+        Vdso::with(&aftermath_virtual_vdso, &hidden_functions()).map(Loader)
     }
 
     /// The thread must be given these `registers` before it runs.

@@ -10,6 +10,6 @@ pub use instructions::{
     COUNTER_READ, CounterTrap, INSTRUCTION_BYTES, answer_counter_read, can_step, written_by,
 };
 pub use lending::LENDING_PLACE;
-pub(in crate::trace) use lending::{hidden_functions, start_program, vdso_code};
+pub(in crate::trace) use lending::{hidden_functions, start_program};
 pub use place::Place;
 pub use registers::Registers;

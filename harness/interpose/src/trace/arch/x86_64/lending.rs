@@ -35,14 +35,6 @@ std::arch::global_asm!(
     bytes = const CODE_BYTES,
 );
 
-pub fn vdso_code() -> &'static [u8; CODE_BYTES] {
-    // SAFETY: the assembly above defines it, with this length.
-    unsafe extern "C" {
-        safe static aftermath_virtual_vdso: [u8; CODE_BYTES];
-    }
-    &aftermath_virtual_vdso
-}
-
 /// The functions that the vDSO must not offer, so that programs make a system call.
 pub fn hidden_functions() -> Vec<&'static str> {
     let mut hidden = vec!["getrandom", "getcpu"];

@@ -10,7 +10,7 @@ mod writes;
 pub use counter_trap::CounterTrap;
 pub use instructions::{COUNTER_READ, answer_counter_read, can_step};
 pub use lending::LENDING_PLACE;
-pub(in crate::trace) use lending::{hidden_functions, start_program, vdso_code};
+pub(in crate::trace) use lending::{hidden_functions, start_program};
 pub use place::Place;
 pub use registers::Registers;
 pub use writes::{INSTRUCTION_BYTES, WRITTEN_BYTES, written_by};
