@@ -2,6 +2,7 @@
 
 use super::project::Project;
 use crate::support::{Scratch, text_of};
+use aftermath_record::evidence::Unproven;
 use aftermath_record::record::{Record, Time};
 
 const SCENARIO: &str = r#"
@@ -19,10 +20,20 @@ at = { step = "POST /charges to bank1", nth = 2 }
 for = "1s"
 "#;
 
+/// The second order, if it was placed after both of its neighbours. That happens neither in the order
+/// of the inputs nor in its reverse.
+const OVERTAKEN: &str = "select id, id = 'orders-2' and 2 = (select count(*) from orders earlier \
+    where earlier.rowid < orders.rowid and earlier.id in ('orders-1', 'orders-3')) as is_overtaken \
+    from orders";
+
 fn run_with_lease(seconds: u32, exit_code: i32) -> Record {
+    run(&format!("vars.LEASE = {seconds}\n{SCENARIO}"), exit_code)
+}
+
+fn run(scenario: &str, exit_code: i32) -> Record {
     let project = Project { folder: Scratch::new("locks") };
     project.folder.write("locks.py", text_of("tests/applications/processes/programs/locks.py"));
-    project.folder.write("locks.toml", format!("vars.LEASE = {seconds}\n{SCENARIO}"));
+    project.folder.write("locks.toml", scenario);
     project.aftermath(&["run", "locks.toml"]).exits(exit_code);
     project.records().remove(0)
 }
@@ -46,4 +57,14 @@ fn a_mark_that_stays_leaves_a_charge_without_an_order() {
         "orders-2 was still refused long after the fault (HTTP status 409)",
     ];
     assert_eq!(record.application().unwrap().causes, causes);
+}
+
+#[test]
+#[ignore = "gate"]
+fn rows_that_a_late_input_may_explain_accuse_nobody_if_that_reference_run_fails() {
+    let scenario = SCENARIO.replace("select id from orders", OVERTAKEN);
+    run(&format!("vars.LEASE = 20\n{scenario}"), 0);
+    let record = run(&format!("vars.LEASE = 20\nvars.FRAGILE = 1\n{scenario}"), 3);
+    assert!(record.reasons[0].contains("the second order is late"), "{:?}", record.reasons);
+    assert!(record.unproven.is_some_and(Unproven::may_hide_a_violation));
 }

@@ -1,6 +1,7 @@
 """An API that marks a request as in progress, and answers 409 while it is.
 
-LEASE is the time after which a mark expires, in seconds.
+LEASE is the time after which a mark expires, in seconds. With FRAGILE, the program exits if the
+second order comes when it has itself placed the first and the third.
 """
 
 import json
@@ -14,12 +15,16 @@ db.executescript("""
     pragma journal_mode = wal;
     create table if not exists marks (id text primary key, since);
     create table if not exists orders (id text primary key)""")
+placed = set()
 
 
 def place(order):
     db.execute("delete from marks where since < ?", [time.time() - float(os.environ["LEASE"])])
     if not db.execute("insert or ignore into marks values (?, ?)", [order, time.time()]).rowcount:
         return 409
+    if "FRAGILE" in os.environ and order == "orders-2" and {"orders-1", "orders-3"} <= placed:
+        raise SystemExit("the second order is late")
+    placed.add(order)
     with socket.create_connection(("bank", 80)) as bank:
         bank.sendall(f"POST /charges?o={order} HTTP/1.0\r\nIdempotency-Key: {order}\r\n\r\n".encode())
         bank.recv(999)

@@ -42,8 +42,9 @@ impl Comparison<'_> {
             return Ok(in_order);
         }
         // The order in which the inputs were sent again counts only if it explains everything.
-        let as_sent = Comparison { late: &late, ..*self }.explain_in_one_order(group);
-        Ok(as_sent.ok().filter(is_right).unwrap_or(in_order))
+        // Without its reference runs, that stays open, so nothing may accuse the application.
+        let as_sent = Comparison { late: &late, ..*self }.explain_in_one_order(group)?;
+        Ok(if is_right(&as_sent) { as_sent } else { in_order })
     }
 
     fn explain_in_one_order(&self, group: &[usize]) -> Result<Explained, String> {
