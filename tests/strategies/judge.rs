@@ -103,6 +103,16 @@ fn a_run_whose_replicas_depose_each_other_for_ever_is_ended_and_says_why() {
 }
 
 #[test]
+#[ignore = "gate"]
+fn a_duplicate_breaks_a_run_that_is_ended_before_its_stream() {
+    let record = judged(DEPOSED, |run| run.deliveries.insert(1, run.deliveries[0].clone()));
+    assert_eq!(record.status, Status::Broken, "{:?}", record.reasons);
+    let grounds = record.grounds();
+    let checkers = Vec::from_iter(grounds.violations.iter().map(|violation| violation.checker));
+    assert_eq!((checkers, grounds.cut_short), (vec![Checker::Duplicate], true));
+}
+
+#[test]
 fn replicas_that_depose_each_other_without_a_fault_break_their_promise() {
     let found = found(&scenario("active-standby", ""), |run| {
         run.ended = Ended::Restarts;

@@ -58,7 +58,8 @@ impl Demand {
         // final if, besides, no output is pending and no gap in the evidence may hide a violation.
         let is_whole = !self.is_unobserved && self.has_reference && !record.was_stopped();
         let is_final = is_whole && doubt.is_none() && record.counts.pending == 0;
-        // A missing output may still come. A duplicate or a wrong value stays.
+        // A missing output may still come. A duplicate or a wrong value stays. A duplicate is a second
+        // output with the same id in this run, so it needs no usable reference run.
         let mut missed = broken_claims(&guarantee, &observed);
         missed.retain(|property| match property {
             Property::Duplicates => !self.is_unobserved,

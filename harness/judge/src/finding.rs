@@ -21,4 +21,18 @@ impl Finding {
     pub fn of_claim(checker: Checker, text: String) -> Finding {
         Finding { violation: Violation { checker, property: Property::checked_by(checker) }, text }
     }
+
+    /// Whether the start of a stream proves it. A missing output may still come, and a replica that
+    /// is not ready may become so, but a duplicate or a wrong value stays.
+    pub(crate) fn is_irreversible(&self) -> bool {
+        matches!(
+            self.violation.checker,
+            Checker::Duplicate
+                | Checker::WrongValue
+                | Checker::Unexpected
+                | Checker::Ledger
+                | Checker::Reference
+                | Checker::ConfirmedBeforeDurable
+        )
+    }
 }

@@ -22,7 +22,7 @@ pub struct Findings {
     pub beyond_claims: bool,
     /// The reasons why no fault had an effect; none if one had.
     pub idle: Vec<String>,
-    /// Why the run was ended before its stream, if it was. Then no promise can be judged.
+    /// Why the run was ended before its stream, if it was. Then few violations are certain.
     pub unfinished: Option<String>,
     pub evidence: Evidence,
     pub claimed: Claimed,
@@ -172,7 +172,7 @@ impl Findings {
     /// |---|---|---|
     /// | 1 | could not be made or observed | inconclusive |
     /// | 2 | was cut at a limit, and shows no break or must break in a stated way | inconclusive |
-    /// | 3 | was ended before its stream | inconclusive |
+    /// | 3 | was ended before its stream, and the same holds for irreversible breaks | inconclusive |
     /// | 4 | has a violation, or its system failed or never recovered | broken |
     /// | 5 | broke a claim under faults that were drawn without regard to claims | not covered |
     /// | 6 | had no fault with an effect | inconclusive |
@@ -180,7 +180,7 @@ impl Findings {
     /// | 8 | has no claimed guarantee | not covered |
     /// | 9 | is none of these | held |
     ///
-    /// From row 4 on, a run that was not cut is also broken if it misses an expectation.
+    /// From row 4 on, a run that was neither cut nor ended is also broken if it misses an expectation.
     pub fn decide(mut self, expected: Option<(AnyCase, &Record)>) -> Decision {
         // Row 1. If the harness failed, nothing that was recorded says anything about the system.
         if let Some(why) = self.evidence.harness_failure {
@@ -195,20 +195,26 @@ impl Findings {
             self.violations.clear();
             self.broken_claims.clear();
         }
+        // Most promises are about the whole stream, so a part of it cannot break them.
+        if self.unfinished.is_some() {
+            self.violations.retain(Finding::is_irreversible);
+        }
         let failures = self.evidence.failures();
         let is_broken = !self.violations.is_empty() || !failures.is_empty();
-        // Row 2. A violation stands however a run that was cut would have gone on. Nothing else does:
-        // its numbers meet no expectation, so they cannot show that it broke in the expected way.
-        let cut = self.evidence.cut_at_limit.clone();
-        if let Some(why) = &cut
-            && (!is_broken || expected.is_some_and(|(case, _)| expect::describes_a_break(case)))
+        // Rows 2 and 3. A violation stands however the run would have gone on. Nothing else does: its
+        // numbers meet no expectation, so they cannot show that it broke in the expected way.
+        let must_break = expected.is_some_and(|(case, _)| expect::describes_a_break(case));
+        if let Some(why) = &self.evidence.cut_at_limit
+            && (!is_broken || must_break)
         {
             return Decision::unjudged(Unproven::Failed, why.clone(), true);
         }
-        // Row 3. Promises are about the whole stream, so a part of it decides none.
-        if let Some(why) = self.unfinished {
-            return Decision::unjudged(Unproven::RecoveryUntested, why, true);
+        if let Some(why) = &self.unfinished
+            && (self.violations.is_empty() || must_break)
+        {
+            return Decision::unjudged(Unproven::RecoveryUntested, why.clone(), true);
         }
+        let cut = self.evidence.cut_at_limit.clone().or(self.unfinished);
         let mut grounds = Grounds { cut_short: cut.is_some(), ..Grounds::default() };
         let expected = if cut.is_some() { None } else { expected };
         let (gaps, mut missing): (Vec<_>, Vec<_>) = self.evidence.missing().into_iter().unzip();
