@@ -78,6 +78,7 @@ fn the_last_output_of_a_real_consumer_is_not_its_exit_status() {
     /// Processes the only input, prints its argument and fails.
     const CONSUMER: &str = r#"
 import json, os, socket, sqlite3, sys
+assert os.environ["AFTERMATH_GUARANTEE"] == os.environ["AFTERMATH_PROMISE"]
 engine = socket.create_connection(os.environ["AFTERMATH_ENGINE"].split(":")).makefile("rw")
 def ask(request):
     print(json.dumps(request), file=engine, flush=True)

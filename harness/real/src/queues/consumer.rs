@@ -47,6 +47,8 @@ impl Wiring {
         let [engine, sink, claim] = VARIABLES;
         command.env(engine, format!("127.0.0.1:{}", self.port));
         command.env(sink, &self.sink).env(claim, self.claim.name());
+        // The manual teaches this name, and consumers of earlier releases read the other.
+        command.env("AFTERMATH_GUARANTEE", self.claim.name());
     }
 
     /// As this process was told it.
