@@ -289,7 +289,7 @@ fn keys_of_swarms_and_draws_that_do_not_apply_are_rejected() {
     let entry = relays();
     for (keys, expected) in [
         ("[faults.swarm]\nbeyond_claims = true", "`beyond_claims` is for strategies"),
-        ("[faults.swarm]\naimed = true", "`aimed` is for strategies"),
+        ("[faults.swarm]\naimed = true", "`aimed` is for strategies and clusters"),
         ("[faults.swarm]\nat_most_down = 0", "must be from 1 to 1000"),
         ("[faults.swarm]\nuntil = '9s'", "after the end of the stream"),
         ("[faults.swarm]\n[[fault]]\npause.node = 'relay'\nat = '1s'", "mutually exclusive"),

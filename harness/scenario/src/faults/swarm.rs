@@ -112,7 +112,8 @@ fn of_hosts(settings: &Settings, mut swarm: Swarm, subject: &str, kinds: &[&str]
         ("beyond_claims", swarm.beyond_claims, format!("`kinds` is the fault model of {subject}")),
     ] {
         if is_set {
-            let error = Problem::new(format!("`{key}` is for strategies, and this is {subject}"));
+            let users = if key == "aimed" { "strategies and clusters" } else { "strategies" };
+            let error = Problem::new(format!("`{key}` is for {users}, and this is {subject}"));
             let help = format!("remove it: {help}");
             settings.key_error(&format!("faults.swarm.{key}"), error.help(&*help));
         }
