@@ -65,6 +65,42 @@ fn a_sweep_breaks_under_a_demand_and_takes_one_seed_as_a_range() {
 }
 
 #[test]
+fn a_search_finds_the_runs_that_miss_a_demand() {
+    let scratch = Scratch::new("search-demand");
+    let (path, out) = (forgetful(&scratch), scratch.at("out"));
+    let range = ["--parameter", "timing.misses", "--from", "2", "--to", "3", "--seed", "0"];
+    let broken_runs = |options: &[&str]| {
+        let search = ["search", &path, "--format", "json", "--out", &out];
+        let json = aftermath(&[&search[..], &range, options].concat()).exits(0).stdout;
+        let curve: serde_json::Value = json.parse().expect("one curve");
+        let points = curve["points"].as_array().expect("points");
+        Vec::from_iter(points.iter().map(|point| point["found"].as_u64().expect("a count")))
+    };
+    assert_eq!(broken_runs(&[]), [0, 0]);
+    assert_eq!(broken_runs(&DEMAND), [1, 1]);
+}
+
+#[test]
+fn check_report_and_shrink_print_only_records_as_json() {
+    let scratch = Scratch::new("more-json");
+    let (path, out) = (forgetful(&scratch), scratch.at("out"));
+    let json = |command: &[&str]| aftermath(&[command, &["--format", "json"]].concat()).exits(0);
+    let baseline = scratch.at("baseline.toml");
+    let check =
+        ["check", &path, "--seeds", "0..2", "--baseline", &baseline, "--bless", "--out", &out];
+    let checked = records(&json(&check).complains("baseline: ").stdout);
+    assert_eq!(checked.len(), 2);
+    assert_eq!(records(&json(&["report", &out, "--out", &scratch.at("again")]).stdout), checked);
+
+    let file = scratch.at("shrunk.toml");
+    let shrink = ["shrink", &path, "--budget", "5", "--out", &file];
+    let shrunk = json(&[&shrink[..], &DEMAND].concat());
+    assert!(shrunk.stderr.contains("written: "), "{}", shrunk.stderr);
+    let statuses = Vec::from_iter(records(&shrunk.stdout).iter().map(|record| record.status));
+    assert_eq!(statuses, [Status::Broken]);
+}
+
+#[test]
 fn an_aimed_campaign_equals_one_with_the_key_and_its_runs_replay() {
     let scratch = Scratch::new("aimed");
     let run = |name: &str, key: &str, more: &[&str]| {

@@ -3,6 +3,7 @@
 //! are the same at each value.
 
 use aftermath_core::Registry;
+use aftermath_core::claims::Claims;
 use aftermath_record::measure::Measure;
 use aftermath_record::quantity::Number;
 use aftermath_record::reading::Reading;
@@ -236,10 +237,22 @@ impl Search<'_> {
     /// # Errors
     /// A scenario, parameter or value that is wrong.
     pub fn run(&self, stop: &AtomicBool) -> Result<Found, SearchError> {
-        self.search(stop).map_err(SearchError)
+        self.run_demanding(None, stop)
     }
 
-    fn search(&self, stop: &AtomicBool) -> Result<Found, String> {
+    /// As [`Search::run`], and a run that shows less than the `demanded` guarantee is broken.
+    ///
+    /// # Errors
+    /// The same.
+    pub fn run_demanding(
+        &self,
+        demanded: Option<Claims>,
+        stop: &AtomicBool,
+    ) -> Result<Found, SearchError> {
+        self.search(demanded, stop).map_err(SearchError)
+    }
+
+    fn search(&self, demanded: Option<Claims>, stop: &AtomicBool) -> Result<Found, String> {
         let mut curves = Vec::<Curve>::new();
         let mut interrupted = false;
         let mut disagreements = Vec::new();
@@ -247,7 +260,7 @@ impl Search<'_> {
         for units in self.grid() {
             self.check(&self.scenario(units, None)?)?;
         }
-        let mut at = |units, only| self.at(units, only, stop, &mut disagreements);
+        let mut at = |units, only| self.at(units, only, demanded, stop, &mut disagreements);
         for units in self.grid() {
             let Some(all) = at(units, None)? else {
                 interrupted = true;
@@ -320,10 +333,12 @@ impl Search<'_> {
         &self,
         units: u64,
         only: Option<&Name>,
+        demanded: Option<Claims>,
         stop: &AtomicBool,
         disagreements: &mut Vec<Disagreement>,
     ) -> Result<Option<Vec<(Name, Seen)>>, String> {
-        let scenario = self.scenario(units, only)?;
+        let mut scenario = self.scenario(units, only)?;
+        scenario.demanded = demanded;
         let campaign = self.campaign(&scenario);
         let real = RealRuns::default();
         let outcome = campaign.run_with(Some(&real), &|_| (), stop);

@@ -1,6 +1,6 @@
 //! `--archive`: writes the archive of a finding, and tells the sender what it gives away.
 
-use super::args::WriteArchive;
+use super::args::{Format, WriteArchive};
 use super::exit::Exit;
 use super::folder::Folder;
 use super::output::{Output, UsageError, complain, harmless, wrong};
@@ -43,6 +43,7 @@ pub fn check<'a>(case: AnyCase<'a>, file: &Path) -> Result<&'a ServiceCase, Usag
 /// Writes the archive of one run, if the options ask for one.
 pub fn write(
     options: &WriteArchive,
+    format: Format,
     scenario: &Scenario,
     case: AnyCase,
     id: RunId,
@@ -54,8 +55,8 @@ pub fn write(
     let keeps_secrets = options.keep_secrets;
     match pack(&Packing { scenario, case, id, archive, keeps_secrets, aftermath_version }) {
         Ok(packed) => {
-            let mut output = Output::default();
-            output.print(&harmless(&summary(&packed, archive, keeps_secrets)));
+            let mut output = Output::in_format(format);
+            output.tell(&harmless(&summary(&packed, archive, keeps_secrets)));
             Ok(output.exit(Exit::Held))
         }
         Err(error @ (PackError::NotBroken(_) | PackError::NotRepeated(_))) => {
@@ -69,6 +70,7 @@ pub fn write(
 /// The same for the only run of the scenario that `shrink` has written.
 pub fn write_shrunk(
     options: &WriteArchive,
+    format: Format,
     path: &Path,
     registry: &Registry,
     aftermath_version: &str,
@@ -76,7 +78,7 @@ pub fn write_shrunk(
     let scenario = &load(&[path.to_path_buf()], &[], registry)?[0];
     let case = scenario.every_case().next().expect("a scenario has a case");
     let id = RunId { seed: scenario.seeds.start, stratum: None };
-    write(options, scenario, case, id, aftermath_version)
+    write(options, format, scenario, case, id, aftermath_version)
 }
 
 fn summary(packed: &Packed, archive: &Path, keeps_secrets: bool) -> String {

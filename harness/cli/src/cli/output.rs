@@ -3,6 +3,8 @@
 use super::args::Format;
 use super::exit::Exit;
 use crate::records::CampaignPlan;
+use aftermath_record::files::records_jsonl;
+use aftermath_record::record::Record;
 use aftermath_record::words::plural;
 use aftermath_runner::explore::campaign::Disagreement;
 use aftermath_runner::explore::real_runs::RealRuns;
@@ -32,6 +34,13 @@ impl Output {
         Output { is_json: format == Format::Json, ..Output::default() }
     }
 
+    /// Prints these records, if the format is JSON.
+    pub fn print_these(&mut self, records: &[Record]) {
+        if self.is_json {
+            self.print_verbatim(&records_jsonl(records));
+        }
+    }
+
     /// Prints the records in the folder of a report, if the format is JSON.
     pub fn print_records(&mut self, folder: &Path) -> Result<(), UsageError> {
         if !self.is_json {
@@ -54,6 +63,11 @@ impl Output {
             return;
         }
         self.print_verbatim(&fitted(escaped(text, is_coloured()), terminal_size_of(io::stdout())));
+    }
+
+    /// Prints a result for people that no record has. Beside JSON, it goes to stderr.
+    pub fn tell(&mut self, text: &str) {
+        if self.is_json { complain(text) } else { self.print(text) }
     }
 
     /// Prints a result in this format; JSON is never wrapped.

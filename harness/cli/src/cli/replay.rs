@@ -81,7 +81,7 @@ pub fn replay(args: &ReplayArgs, registry: &Registry, version: &str) -> Result<E
         return Err(wrong(format!("--log is for deterministic clusters; {hint}")));
     }
     if args.archive.file.is_some() {
-        return archive::write(&args.archive, scenario, case, id, version);
+        return archive::write(&args.archive, args.format, scenario, case, id, version);
     }
     if let Some(at_ns) = args.stop.stop_at {
         return stop_at(scenario, case, id, at_ns, args.stop.then.as_deref());

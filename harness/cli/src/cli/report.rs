@@ -67,10 +67,11 @@ fn write_report(files: &[PathBuf], args: &ReportArgs) -> Result<Exit, UsageError
     for warning in &summary.report.warnings {
         complain(&harmless(&format!("warning: {warning}\n")));
     }
-    let mut output = Output::default();
+    let mut output = Output::in_format(args.format);
     output.print(&table::render_in(&summary.report, out, screen()));
     let page = write::write_report(out, &summary.report, |file| merged.write(file));
     output.print(&format!("\nreport: {}\n", page.map_err(wrong)?.display()));
+    output.print_records(out)?;
     Ok(output.exit(if args.strict { strict_exit(&summary) } else { Exit::Held }))
 }
 

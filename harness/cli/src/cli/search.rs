@@ -60,8 +60,9 @@ pub fn search(args: &SearchArgs, registry: &Registry) -> Result<Exit, UsageError
     }
     let stop = interrupt::listen();
     let _folder = Folder::make(&args.out)?;
-    let Found { curves, interrupted, disagreements } =
-        search.run(stop).map_err(|error| wrong(harmless(&error.to_string())))?;
+    let Found { curves, interrupted, disagreements } = search
+        .run_demanding(args.demand.guarantee, stop)
+        .map_err(|error| wrong(harmless(&error.to_string())))?;
     let ran = |curve: &Curve| curve.seen.values().any(|seen| seen.runs > 0);
     if !curves.iter().any(ran) {
         if interrupted {

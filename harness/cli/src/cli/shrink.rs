@@ -72,12 +72,14 @@ pub fn shrink(args: &ShrinkArgs, registry: &Registry, version: &str) -> Result<E
     };
     write_whole(&path, &shrunk.text)
         .map_err(|error| wrong(format!("cannot write {shown}: {error}")))?;
-    let mut output = Output::default();
+    let mut output = Output::in_format(args.format);
+    output.print_these(std::slice::from_ref(&shrunk.record));
     let interrupted = stop.load(Ordering::Relaxed) && !shrunk.is_done(args.budget);
-    output.print(&summary(&shrunk, &changes, &path, interrupted));
+    output.tell(&summary(&shrunk, &changes, &path, interrupted));
     if args.archive.file.is_some() && !interrupted {
-        output.print("\n");
-        return Ok(output.exit(archive::write_shrunk(&args.archive, &path, registry, version)?));
+        output.tell("\n");
+        let exit = archive::write_shrunk(&args.archive, args.format, &path, registry, version)?;
+        return Ok(output.exit(exit));
     }
     Ok(output.exit(if interrupted { Exit::Interrupted } else { Exit::Held }))
 }

@@ -1,6 +1,6 @@
 //! The options and the help of `aftermath check`.
 
-use super::shared::{Cases, Demand, Selection};
+use super::shared::{Cases, Demand, Format, Selection};
 use crate::baseline::{FailOn, Tolerance};
 use crate::cli::values::one_of;
 use std::path::PathBuf;
@@ -39,6 +39,9 @@ pub struct CheckArgs {
     /// Folder for a report, as `run` writes it; default: none is written
     #[arg(long, value_name = "DIR")]
     pub out: Option<PathBuf>,
+    /// Print the changes, or one JSON line per run and the changes to stderr
+    #[arg(long, value_enum, default_value_t = Format::Human)]
+    pub format: Format,
 }
 
 /// Below `aftermath check --help`.

@@ -1,6 +1,6 @@
 //! The options and the help of `aftermath report`.
 
-use super::shared::AxesArgs;
+use super::shared::{AxesArgs, Format};
 use std::path::PathBuf;
 
 #[derive(clap::Args, Debug)]
@@ -17,6 +17,9 @@ pub struct ReportArgs {
     pub strict: bool,
     #[command(flatten)]
     pub axes: AxesArgs,
+    /// Print tables, or one JSON line per run
+    #[arg(long, value_enum, default_value_t = Format::Human)]
+    pub format: Format,
 }
 
 /// Below `aftermath report --help`.

@@ -1,6 +1,6 @@
 //! The options and the help of `aftermath search`.
 
-use super::shared::{Format, Selection};
+use super::shared::{Demand, Format, Selection};
 use crate::cli::values::steps;
 use crate::search::Until;
 use aftermath_scenario::parameter::Amount;
@@ -32,6 +32,8 @@ pub struct SearchArgs {
     pub case: Option<String>,
     #[command(flatten)]
     pub selection: Selection,
+    #[command(flatten)]
+    pub demand: Demand,
     /// Folder for search.csv, search.jsonl, search.svg and search.png
     #[arg(long, value_name = "DIR", default_value = "aftermath-search")]
     pub out: PathBuf,

@@ -1,7 +1,7 @@
 //! The options and the help of `aftermath shrink`.
 
 use super::archive::WriteArchive;
-use super::shared::{Demand, OneRun};
+use super::shared::{Demand, Format, OneRun};
 use std::path::PathBuf;
 
 #[derive(clap::Args, Debug)]
@@ -20,6 +20,9 @@ pub struct ShrinkArgs {
     pub out: Option<PathBuf>,
     #[command(flatten)]
     pub archive: WriteArchive,
+    /// Print a summary, or the record of the shrunk run as one JSON line
+    #[arg(long, value_enum, default_value_t = Format::Human)]
+    pub format: Format,
 }
 
 /// Below `aftermath shrink --help`.

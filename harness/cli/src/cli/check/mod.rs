@@ -105,10 +105,11 @@ pub fn check(args: &CheckArgs, registry: &Registry) -> Result<Exit, UsageError> 
     }
     let now = rows(&campaign.blocks(), &outcome.records);
     let findings = Findings::of(args, &outcome, &baseline, &now, &|name| scope.covers(name));
-    let mut output = Output::default();
-    output.print(&findings.text);
+    let mut output = Output::in_format(args.format);
+    output.print_these(&outcome.records);
+    output.tell(&findings.text);
     if let Some(note) = scope.partial_note(&now) {
-        output.print(&format!("{note}\n"));
+        output.tell(&format!("{note}\n"));
     }
     let mut both = now.iter().filter_map(|(name, row)| Some((baseline.rows.get(name)?, row)));
     if !args.bless
@@ -122,7 +123,7 @@ pub fn check(args: &CheckArgs, registry: &Registry) -> Result<Exit, UsageError> 
     }
     finish(&scope, &campaign, &outcome, &mut baseline, now, findings.check)?;
     if args.bless {
-        output.print(&format!("baseline: {}\n", args.baseline.display()));
+        output.tell(&format!("baseline: {}\n", args.baseline.display()));
     }
     Ok(output.exit(findings.exit))
 }
