@@ -64,6 +64,26 @@ fn a_sweep_breaks_under_a_demand_and_takes_one_seed_as_a_range() {
     aftermath(&[&suggested(&replay, "aftermath ")[..], &["--out", &out]].concat()).exits(1);
 }
 
+/// Two losses leave the fault model, and the run ends while outputs are still on their way.
+#[test]
+fn a_sweep_does_not_meet_a_demand_with_runs_whose_outputs_are_pending() {
+    let scratch = Scratch::new("sweep-pending");
+    let loss =
+        |at: &str| format!("[[fault]]\nmachine-loss.node = 'count'\nat = '{at}'\nfor = '30ms'\n");
+    let (slow, first, second) = (SMALL.replace("500us", "1500us"), loss("100ms"), loss("119ms"));
+    let text =
+        format!("strategies = ['passive-standby']\ndrain_within = '1ms'\n{slow}{first}{second}");
+    let (path, out) = (file(&scratch, "pending", &text), scratch.at("out"));
+    for command in [&["run", "--seed", "0"][..], &["sweep", "--limit", "5", "--audit", "100%"]] {
+        let ran = aftermath(&[command, &[&path, "--out", &out], &DEMAND].concat()).exits(3);
+        assert!(
+            ran.unwrapped().contains("demanded and not shown: still pending"),
+            "{}",
+            ran.stdout
+        );
+    }
+}
+
 #[test]
 fn a_search_finds_the_runs_that_miss_a_demand() {
     let scratch = Scratch::new("search-demand");

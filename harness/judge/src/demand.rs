@@ -7,28 +7,75 @@ use aftermath_core::claims::Claims;
 use aftermath_record::evidence::Unproven;
 use aftermath_record::grounds::Property;
 use aftermath_record::quantity::Quantity;
-use aftermath_record::record::{Check, Demanded, Guarantee, Record, Status, ValueClass};
+use aftermath_record::record::{Check, Counts, Demanded, Guarantee, Record, Status, ValueClass};
 use aftermath_record::words;
 
-/// A demanded guarantee, with what the evidence of a run says about its counts.
+/// How far the evidence of a run makes its counts certain.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct Certainty {
+    /// False if the harness failed, so that no count means anything.
+    is_observed: bool,
+    /// Whether the run was observed to its end, and its reference run says which outputs are right.
+    is_whole: bool,
+    has_pending_outputs: bool,
+    has_wrong_value: bool,
+    /// The first gap in the evidence that may hide a violation.
+    pub doubt: Option<Unproven>,
+}
+
+impl Certainty {
+    pub fn of(evidence: &Evidence, counts: &Counts, was_stopped: bool) -> Certainty {
+        let is_observed = evidence.harness_failure.is_none();
+        let has_reference = !evidence.reference_is_partial && evidence.reference_problem.is_none();
+        Certainty {
+            is_observed,
+            is_whole: is_observed && has_reference && !was_stopped,
+            has_pending_outputs: counts.pending > 0,
+            has_wrong_value: counts.wrong > 0,
+            doubt: evidence.doubt().map(|(gap, _)| gap),
+        }
+    }
+
+    /// Whether no count could still change.
+    pub fn is_final(self) -> bool {
+        self.is_whole && self.doubt.is_none() && !self.has_pending_outputs
+    }
+
+    /// The properties of the demanded guarantee that the run has certainly missed:
+    ///
+    /// | property | certain if |
+    /// |---|---|
+    /// | duplicates | the harness did not fail |
+    /// | values | the counts are final, or the run is whole and has a wrong value |
+    /// | any other | the counts are final |
+    pub fn missed(self, demanded: &Guarantee, observed: &Guarantee) -> Vec<Property> {
+        // A missing output may still come. A duplicate or a wrong value stays. A duplicate is a second
+        // output with the same id in this run, so it needs no usable reference run.
+        let mut missed = broken_claims(demanded, observed);
+        missed.retain(|property| match property {
+            Property::Duplicates => self.is_observed,
+            Property::Value => self.is_final() || (self.is_whole && self.has_wrong_value),
+            _ => self.is_final(),
+        });
+        missed
+    }
+}
+
+/// The reason of a run that would pass, but lacks the evidence for the demanded guarantee.
+pub fn not_shown(demanded: &Guarantee, why: Option<&str>) -> String {
+    let why = why.unwrap_or("its counts are not final");
+    format!("{} was demanded and not shown: {why}", words::guarantee(demanded))
+}
+
+/// A demanded guarantee, with the evidence of a run. A run that is not covered records none of it.
 pub(super) struct Demand {
     guarantee: Guarantee,
-    /// The evidence that is missing, with its reason. A run that is not covered records none.
-    missing: Vec<(Unproven, String)>,
-    /// Whether the harness failed, so that no count means anything.
-    is_unobserved: bool,
-    /// Whether the reference run says which outputs and values are right.
-    has_reference: bool,
+    evidence: Evidence,
 }
 
 impl Demand {
     pub fn new(claims: Claims, evidence: &Evidence) -> Demand {
-        Demand {
-            guarantee: claims.guarantee(),
-            missing: evidence.clone().missing(),
-            is_unobserved: evidence.harness_failure.is_some(),
-            has_reference: !evidence.reference_is_partial && evidence.reference_problem.is_none(),
-        }
+        Demand { guarantee: claims.guarantee(), evidence: evidence.clone() }
     }
 
     /// Breaks a run that is weaker than demanded. One that would pass without showing the guarantee
@@ -40,35 +87,17 @@ impl Demand {
     /// | has all evidence, and the final counts that the demand needs | `Some(true)` | stays |
     /// | is neither, and was held or not covered | `None` | becomes inconclusive |
     /// | is neither, and was broken or inconclusive | `None` | stays |
-    ///
-    /// When a weakness is certain depends on its property:
-    ///
-    /// | property | certain if |
-    /// |---|---|
-    /// | duplicates | the harness did not fail |
-    /// | values | the counts are final, or the run is whole and has a wrong value |
-    /// | any other | the counts are final |
     pub fn apply(self, record: &mut Record) {
         let guarantee = self.guarantee;
         let observed = observed(record);
         let demanded = words::guarantee(&guarantee);
-        let mut gaps = self.missing.iter().map(|(gap, _)| *gap);
-        let doubt = gaps.find(|gap| gap.may_hide_a_violation());
-        // A run is whole if it was observed to its end and has a usable reference run. Its counts are
-        // final if, besides, no output is pending and no gap in the evidence may hide a violation.
-        let is_whole = !self.is_unobserved && self.has_reference && !record.was_stopped();
-        let is_final = is_whole && doubt.is_none() && record.counts.pending == 0;
-        // A missing output may still come. A duplicate or a wrong value stays. A duplicate is a second
-        // output with the same id in this run, so it needs no usable reference run.
-        let mut missed = broken_claims(&guarantee, &observed);
-        missed.retain(|property| match property {
-            Property::Duplicates => !self.is_unobserved,
-            Property::Value => is_final || (is_whole && record.counts.wrong > 0),
-            _ => is_final,
-        });
+        let certainty = Certainty::of(&self.evidence, &record.counts, record.was_stopped());
+        let doubt = certainty.doubt;
+        let missed = certainty.missed(&guarantee, &observed);
+        let missing = self.evidence.missing();
         // To show a guarantee takes more than to miss nothing: a count that is absent misses nothing.
         let uncounted = uncounted(&guarantee, record);
-        let is_shown = is_final && self.missing.is_empty() && uncounted.is_none();
+        let is_shown = certainty.is_final() && missing.is_empty() && uncounted.is_none();
         let met = if missed.is_empty() { is_shown.then_some(true) } else { Some(false) };
         // The record keeps the status that the claims alone gave, since the demand may replace it.
         let claim_status = Some(record.claim_status());
@@ -86,13 +115,13 @@ impl Demand {
             record.grounds = Some(record.grounds());
         } else if met.is_none() && matches!(record.status, Status::Held | Status::NotCovered) {
             // The reason is a gap that may hide a violation if there is one, and else the first gap.
-            let first = self.missing.into_iter().find(|(gap, _)| doubt.is_none_or(|it| it == *gap));
-            let (gap, why) = first.unwrap_or_else(|| {
-                let why = uncounted.unwrap_or("its counts are not final");
-                (Unproven::Undecided, why.to_string())
-            });
+            let first = missing.iter().find(|(gap, _)| doubt.is_none_or(|it| it == *gap));
+            let (gap, why) = match first {
+                Some((gap, why)) => (*gap, Some(why.as_str())),
+                None => (Unproven::Undecided, uncounted),
+            };
             record.grounds = Some(record.grounds());
-            record.reasons.insert(0, format!("{demanded} was demanded and not shown: {why}"));
+            record.reasons.insert(0, not_shown(&guarantee, why));
             record.status = Status::Inconclusive;
             record.unproven = Some(gap);
         }

@@ -19,7 +19,7 @@
 //! | How many runs proceed at once? | [`threads`], [`admission`] |
 
 pub mod admission;
-mod demand;
+pub mod demand;
 pub mod disruption;
 pub mod expect;
 pub mod finding;

@@ -106,6 +106,11 @@ impl Evidence {
         }
     }
 
+    /// The first thing that is missing and may hide a violation, with its reason.
+    pub fn doubt(&self) -> Option<(Unproven, String)> {
+        self.clone().missing().into_iter().find(|(gap, _)| gap.may_hide_a_violation())
+    }
+
     /// Everything that is missing, with its reason.
     pub(super) fn missing(self) -> Vec<(Unproven, String)> {
         let failures = self.system_failures.into_iter();

@@ -9,6 +9,7 @@ use crate::plan::RunPlan;
 use crate::world::machine::Stripped;
 use crate::world::run::RunLog;
 use crate::world::{Ended, EventWorld, Finished};
+use aftermath_judge::demand::{Certainty, not_shown};
 use aftermath_judge::status::Decision;
 use aftermath_record::evidence::Unproven;
 use aftermath_record::record::{Claimed, Guarantee, Status, ValueClass};
@@ -34,9 +35,25 @@ pub struct Verdict {
     /// Hash of all handlers, if the run went to its end and was hashed.
     pub trace_hash: Option<u64>,
     pub reasons: Vec<String>,
+    certainty: Certainty,
+    /// The reason for the doubt of `certainty`. A run that is not covered has it nowhere else.
+    doubted: Option<String>,
 }
 
 impl Verdict {
+    /// Breaks a run that shows less than `--guarantee` demands. One that would pass although its
+    /// counts are not final becomes inconclusive.
+    pub fn demand(&mut self, demanded: &Guarantee) {
+        let would_pass = matches!(self.status, Status::Held | Status::NotCovered);
+        if !self.certainty.missed(demanded, &self.observed).is_empty() {
+            self.status = Status::Broken;
+        } else if would_pass && !self.certainty.is_final() {
+            self.status = Status::Inconclusive;
+            self.unproven = self.certainty.doubt.or(Some(Unproven::Undecided));
+            self.reasons.insert(0, not_shown(demanded, self.doubted.as_deref()));
+        }
+    }
+
     /// How another verdict of the same run differs, for people.
     pub fn differs(&self, other: &Verdict) -> Option<String> {
         let numbers = |v: &Verdict| {
@@ -55,8 +72,12 @@ impl Verdict {
         };
         let whole = self.trace_hash.is_some() && other.trace_hash.is_some();
         let trace_hash = |v: &Verdict| if whole { v.trace_hash } else { None };
-        let said =
-            |v: &Verdict| Verdict { reasons: Vec::new(), trace_hash: trace_hash(v), ..v.clone() };
+        let said = |v: &Verdict| Verdict {
+            reasons: Vec::new(),
+            doubted: None,
+            trace_hash: trace_hash(v),
+            ..v.clone()
+        };
         (said(self) != said(other))
             .then(|| format!("forked: {}\nwhole:  {}", numbers(self), numbers(other)))
     }
@@ -85,7 +106,9 @@ pub fn judge(run: &RunLog, own: usize, reference: &ReferenceRun) -> Verdict {
     let RunVerdict { findings, counts, .. } = checkers::judge(&comparison);
     let covered = matches!(findings.claimed, Claimed::Guarantee(_));
     let observed = findings.observed;
-    let Decision { status, reasons, unproven, .. } = findings.decide(None);
+    let evidence = findings.evidence.clone();
+    let Decision { status, reasons, unproven, grounds, .. } = findings.decide(None);
+    let was_stopped = grounds.is_some_and(|grounds| grounds.cut_short);
     Verdict {
         status,
         unproven,
@@ -98,6 +121,8 @@ pub fn judge(run: &RunLog, own: usize, reference: &ReferenceRun) -> Verdict {
         unexpected: counts.unexpected,
         trace_hash: Some(run.hash),
         reasons,
+        certainty: Certainty::of(&evidence, &counts, was_stopped),
+        doubted: evidence.doubt().map(|(_, why)| why),
     }
 }
 

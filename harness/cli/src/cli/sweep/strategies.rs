@@ -9,8 +9,7 @@ use crate::cli::progress;
 use crate::sweep::cells_of;
 use aftermath_core::faults;
 use aftermath_core::seed::Seed;
-use aftermath_record::grounds::Property;
-use aftermath_record::record::{Guarantee, Status};
+use aftermath_record::files::versioned_jsonl;
 use aftermath_record::words::{distinct, plural};
 use aftermath_reports::sweep::{SweepCell, rows_max, table};
 use aftermath_reports::write::write_sweep;
@@ -18,7 +17,6 @@ use aftermath_runner::dataflow::drawn::drawn_case;
 use aftermath_runner::dataflow::plan::RunPlan;
 use aftermath_runner::dataflow::sweep::{Faults, Lengths, Sweep, Swept, SweptRun, part, written};
 use aftermath_runner::judge::record::{demand_of, path_word};
-use aftermath_runner::judge::signature::broken_claims;
 use aftermath_runner::plan::settled;
 use aftermath_scenario::config::{AnyCase, Case, Expect, FaultConfig};
 use aftermath_scenario::{Heading, write_faults};
@@ -77,7 +75,9 @@ impl Sweeper for StrategySweeper<'_> {
         let shard = self.request.shard();
         let mut swept = sweep.run_shard(&self.faults, shard, session.stop, &|| session.bar.inc(1));
         if let Some(demanded) = args.demand.guarantee {
-            self.is_inconclusive |= apply_demand(&mut swept, &demanded.guarantee());
+            for verdict in swept.found.iter_mut().filter_map(|found| found.verdict.as_mut()) {
+                verdict.demand(&demanded.guarantee());
+            }
         }
         session.print(&account(&sweep, &self.faults, &swept));
         if let Some(shard) = args.shard {
@@ -209,24 +209,6 @@ impl<'a> StrategySweeper<'a> {
             }
         }
     }
-}
-
-/// Breaks the runs that show less than `--guarantee` demands. Returns whether one lacks the evidence
-/// to show that guarantee.
-fn apply_demand(swept: &mut Swept, demanded: &Guarantee) -> bool {
-    let mut is_any_in_doubt = false;
-    for verdict in swept.found.iter_mut().filter_map(|found| found.verdict.as_mut()) {
-        let missed = broken_claims(demanded, &verdict.observed);
-        let is_in_doubt = verdict.unproven.is_some_and(|gap| gap.may_hide_a_violation());
-        // A missing output may still come, but a duplicate stays.
-        if missed.contains(&Property::Duplicates) || (!missed.is_empty() && !is_in_doubt) {
-            verdict.status = Status::Broken;
-        } else if is_in_doubt && verdict.status != Status::Broken {
-            verdict.status = Status::Inconclusive;
-            is_any_in_doubt = true;
-        }
-    }
-    is_any_in_doubt
 }
 
 /// The kinds of failures to inject.
