@@ -59,6 +59,7 @@ fn a_sweep_breaks_under_a_demand_and_takes_one_seed_as_a_range() {
     usage(aftermath(&[&sweep[..], &["--seeds", "0..4"]].concat())).complains("one seed");
 
     let json = aftermath(&[&sweep[..], &DEMAND, &["--format", "json"]].concat()).exits(1);
+    assert_eq!(json.stdout, std::fs::read_to_string(scratch.at("out/sweep.jsonl")).unwrap());
     let mut cells = json.stdout.lines().map(|line| line.parse::<serde_json::Value>().unwrap());
     let replay = cells.find_map(|cell| cell["replay"].as_str().map(String::from)).unwrap();
     aftermath(&[&suggested(&replay, "aftermath ")[..], &["--out", &out]].concat()).exits(1);

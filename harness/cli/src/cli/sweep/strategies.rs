@@ -98,11 +98,7 @@ impl Sweeper for StrategySweeper<'_> {
         ));
         self.print_tables(output);
         if args.format == Format::Json {
-            for cell in &self.cells {
-                output.print_verbatim(
-                    &(serde_json::to_string(cell).expect("it is plain data") + "\n"),
-                );
-            }
+            output.print_verbatim(&versioned_jsonl(&self.cells));
         }
         write_sweep(&args.out, &scenario.name, &self.cells).map_err(wrong)?;
         output.print(&format!("\nheat map: {}\n", args.out.join("sweep.svg").display()));
