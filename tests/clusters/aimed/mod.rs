@@ -167,6 +167,19 @@ mod wide {
 
     #[test]
     #[ignore = "wide"]
+    fn a_run_that_only_misses_a_demand_is_shrunk_too() {
+        let scratch = Scratch::new("aimed-demand");
+        let file = store(&scratch, "kind = \"set\"", "kind = 'set'\nguarantee = 'at-most-once'");
+        let out = scratch.at("out");
+        let options = ["--guarantee", "at-least-once", "--fail-fast", "--shrink", "2"];
+        campaign(&file, "rewrite", &out, &options).exits(1);
+        let smallest = ["run", &format!("{out}/failures/1.toml"), "--out", &scratch.at("again")];
+        aftermath(&smallest).exits(0);
+        aftermath(&[&smallest[..], &options[..2]].concat()).exits(1);
+    }
+
+    #[test]
+    #[ignore = "wide"]
     fn the_correct_designs_hold_in_every_shard() {
         let scratch = Scratch::new("aimed-correct");
         let file = store(&scratch, "BUG = 1", "BUG = 0");

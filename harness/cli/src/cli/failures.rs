@@ -140,6 +140,7 @@ fn shrunk_from_file(
         let told = format!("no smallest scenario: {} is missing or has changed", file.display());
         return Ok((told, true));
     };
+    let scenario = Scenario { demanded: block.scenario.demanded, ..scenario };
     // A run of an aimed search may repeat the start of another, and then has the seed of that one.
     let mut record = record.clone();
     record.run.seed = scenario.seeds.start;
