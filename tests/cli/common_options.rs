@@ -42,6 +42,9 @@ fn a_campaign_prints_records_and_resumes_only_under_the_same_demand() {
     let statuses = Vec::from_iter(records(&json.stdout).iter().map(|record| record.status));
     assert_eq!(statuses, [Status::Broken; 2]);
     aftermath(&campaign).exits(2).complains("--guarantee at-least-once");
+    let (plain, both) = (scratch.at("plain"), scratch.at("both"));
+    aftermath(&["campaign", &path, "--seeds", "2..3", "--out", &plain]).exits(0);
+    aftermath(&["report", &out, &plain, "--out", &both]).exits(2).complains("another --guarantee");
 
     let again = aftermath(&[&campaign[..], &DEMAND].concat()).exits(1);
     let shrunk = scratch.at("shrunk.toml");

@@ -135,8 +135,16 @@ impl CampaignPlan {
                     && self.program == other.program
             })
         };
-        let PlannedScenario { name, .. } = self.scenarios.iter().find(|here| !same(here))?;
-        Some(if self.program == other.program {
+        let PlannedScenario { name, content, .. } =
+            self.scenarios.iter().find(|here| !same(here))?;
+        let is_same_file =
+            |there: &PlannedScenario| there.name == *name && there.content == *content;
+        Some(if self.program == other.program && other.scenarios.iter().any(is_same_file) {
+            format!(
+                "scenario {name} was run with another --guarantee or --aimed in this file than in \
+                 the preceding ones; report on each separately"
+            )
+        } else if self.program == other.program {
             format!(
                 "scenario {name}, or a file that it reads, differs between this file and the \
                  preceding ones; report on each separately, or change the `name` of one"
