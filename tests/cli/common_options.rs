@@ -125,6 +125,14 @@ fn check_report_and_shrink_print_only_records_as_json() {
 }
 
 #[test]
+fn an_aimed_campaign_says_that_it_leaves_out_the_written_faults() {
+    let scratch = Scratch::new("aimed-instead");
+    let (path, out) = (forgetful(&scratch), scratch.at("out"));
+    let ran = aftermath(&["campaign", &path, "--aimed", "--seed", "1", "--out", &out]).exits(0);
+    ran.complains("--aimed replaces the [[fault]] of small");
+}
+
+#[test]
 fn an_aimed_campaign_equals_one_with_the_key_and_its_runs_replay() {
     let scratch = Scratch::new("aimed");
     let run = |name: &str, key: &str, more: &[&str]| {

@@ -87,6 +87,16 @@ pub fn load_with_aim(
     if !aim.aimed {
         return Ok(own);
     }
+    let has_faults = |scenario: &&Scenario| {
+        scenario.cases.iter().any(|case| !case.config.faults.is_empty())
+            || scenario.services.iter().any(|case| !case.config.faults.is_empty())
+    };
+    for scenario in own.iter().filter(has_faults) {
+        complain(&format!(
+            "warning: --aimed replaces the [[fault]] of {}, which is not tried\n",
+            scenario.name
+        ));
+    }
     let aimed = paths.iter().map(|path| scenario::load_aimed(path, registry, cases));
     aimed
         .collect::<Result<_, _>>()

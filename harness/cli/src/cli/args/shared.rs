@@ -38,7 +38,8 @@ pub struct Demand {
 // The aimed search, in place of a key in the scenario.
 #[derive(clap::Args, Debug)]
 pub struct Aim {
-    /// Aim faults at the steps that runs reach, as `aimed = true` in [faults.swarm] does
+    /// Aim faults at the steps that runs reach, as `aimed = true` in [faults.swarm] does; they
+    /// replace any [[fault]]
     #[arg(long)]
     pub aimed: bool,
 }
