@@ -149,6 +149,8 @@ fn only_a_whole_sweep_that_held_reads_as_a_pass() {
     let mut records = held_sweep("correct");
     assert_says(&terminal(&records), "8 runs at 3 steps of worker: all held.");
     assert_eq!(verdict(&records), Status::Held);
+    // The header must not count the run without faults, which the headline leaves out.
+    assert!(!html::render(&report(&records)).unwrap().contains("9 runs"));
     allow_duplicate(&mut records[1]);
     assert_says(&terminal(&records), "all held (1 with duplicates that the claim allows).");
     assert_eq!(verdict(&records), Status::Held);
