@@ -4,10 +4,15 @@
 use crate::support;
 use crate::support::{PROGRAM, Ran, SMALL, Scratch, aftermath, command, files_of, finish};
 use aftermath_record::load;
+use aftermath_runner::dataflow::stepping::SteppedSubject;
+use aftermath_runner::judge::record::RunId;
+use aftermath_runner::subject::Subject;
+use aftermath_scenario::config::Worlds;
 use std::fs::{File, OpenOptions};
 use std::io::{BufRead, BufReader, Read};
 use std::path::Path;
 use std::process::Stdio;
+use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
 /// The machine of the leader of `count` is lost early enough for a complete recovery.
@@ -124,6 +129,25 @@ fn ctrl_c_writes_the_finished_runs_in_the_usual_order() {
     }
     let cases = load::read_cases(&Path::new(&out).join("cases.jsonl")).expect("cases");
     assert!(cases.is_empty(), "no case has all of its runs: {cases:?}");
+}
+
+#[test]
+fn ctrl_c_stops_the_further_steps_of_a_seed() {
+    let scratch = Scratch::new("interrupted-steps");
+    let fault = "[[fault]]\nmachine-loss = { node = 'count' }\n\
+                 at = { stepped_from = '100ms', steps = 128 }\n";
+    let job = SMALL.replace("tuples = 300", "tuples = 3000");
+    let text = format!("strategies = ['passive-standby']\n{job}{fault}");
+
+    // The steps of a seed are made together, for its first run.
+    let scenario = support::parse(&text, "steps.toml");
+    let subject = SteppedSubject::new(&scenario, &scenario.cases[0], Worlds::Events);
+    let first = RunId { seed: 0, stratum: Some(0) };
+    assert!(subject.run_unless(first, &AtomicBool::new(true)).is_none());
+
+    let path = scratch.write("steps.toml", text);
+    let ran = interrupted(&path, &scratch.at("out"), Duration::from_millis(200)).exits(130);
+    ran.complains("before the first run finished");
 }
 
 #[test]

@@ -462,7 +462,7 @@ impl Unit<'_> {
             let run = |id| match (subject.as_workload(), real) {
                 (Some(workload), Some(real)) => Some(workload.judged(real.run(workload, id)?)),
                 (Some(workload), None) => Some(workload.judged(workload.run_and_confirm(id, None))),
-                (None, _) => Some(subject.run(id)),
+                (None, _) => subject.run_unless(id, &INTERRUPTED),
             };
             let mut runs = Vec::new();
             for id in self.ids() {

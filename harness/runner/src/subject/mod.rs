@@ -35,6 +35,7 @@ use aftermath_systems::protocol::Nanos;
 use references::ReferenceCache;
 use service::ServiceSubject;
 use std::ops::Range;
+use std::sync::atomic::AtomicBool;
 use workload::WorkloadSubject;
 
 /// A case whose settings are drawn, with the means to run and judge it.
@@ -47,6 +48,12 @@ pub trait Subject {
 
     /// Makes a run and judges it.
     fn run(&self, id: RunId) -> JudgedRun;
+
+    /// As [`Subject::run`]. A subject that makes all runs of a seed together gives up once `stop` is
+    /// set.
+    fn run_unless(&self, id: RunId, _stop: &AtomicBool) -> Option<JudgedRun> {
+        Some(self.run(id))
+    }
 
     /// Makes a run again. Returns its hash, and all of its events, one a line.
     ///

@@ -40,9 +40,10 @@ use aftermath_scenario::config::{Case, Scenario, Worlds};
 use aftermath_scenario::{Heading, case_setting};
 use aftermath_systems::protocol::Nanos;
 use std::borrow::Cow;
-use std::cell::RefCell;
+use std::cell::{OnceCell, RefCell};
 use std::ops::Range;
 use std::rc::Rc;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 /// A case with a stepped fault, under one strategy.
 pub struct SteppedSubject<'a> {
@@ -89,15 +90,22 @@ impl<'a> SteppedSubject<'a> {
         SteppedSubject { scenario, case, worlds, made: RefCell::default() }
     }
 
-    fn make_steps(&self, seed: u64) -> Vec<JudgedRun> {
+    /// Returns `None` if `stop` was set before the last step.
+    fn make_steps(&self, seed: u64, stop: &AtomicBool) -> Option<Vec<JudgedRun>> {
         let config = &self.case.config;
         let reference = run(&Rc::new(RunPlan::reference(config, Seed(seed))), false);
-        search::make_steps(self.case, Seed(seed), &reference, &|number, step| {
+        // Once it is stopped, one run stands in for all further steps, so that the search ends at
+        // once. Its result is then dropped.
+        let stand_in = OnceCell::new();
+        let runs = search::make_steps(self.case, Seed(seed), &reference, &|number, step| {
             let placed = PlacedCase::at(self.case, step);
-            let mut run = self.subject(&placed).run(RunId { seed, stratum: Some(number) });
+            let make = || self.subject(&placed).run(RunId { seed, stratum: Some(number) });
+            let is_stopped = stop.load(Ordering::Relaxed);
+            let mut run = if is_stopped { stand_in.get_or_init(make).clone() } else { make() };
             placed.describe(self.scenario, &mut run.record);
             run
-        })
+        });
+        stand_in.get().is_none().then_some(runs)
     }
 
     fn step(&self, id: RunId) -> Step {
@@ -119,10 +127,15 @@ impl Subject for SteppedSubject<'_> {
     }
 
     fn run(&self, id: RunId) -> JudgedRun {
+        self.run_unless(id, &AtomicBool::new(false)).expect("nothing stops it")
+    }
+
+    fn run_unless(&self, id: RunId, stop: &AtomicBool) -> Option<JudgedRun> {
         let mut made = self.made.borrow_mut();
-        made.take_if(|(seed, _)| *seed != id.seed);
-        let (_, runs) = made.get_or_insert_with(|| (id.seed, self.make_steps(id.seed)));
-        runs[id.stratum.unwrap_or(0) as usize].clone()
+        if made.as_ref().is_none_or(|(seed, _)| *seed != id.seed) {
+            *made = Some((id.seed, self.make_steps(id.seed, stop)?));
+        }
+        made.as_ref().map(|(_, runs)| runs[id.stratum.unwrap_or(0) as usize].clone())
     }
 
     fn trace(&self, id: RunId) -> Result<(String, String), RunError> {
