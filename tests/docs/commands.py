@@ -19,8 +19,12 @@ MARK = re.compile(r"<!-- (\w+): (.+) -->")
 KNOWN_MARKS = {"file", "shows", "check", "example"}
 # Commands and paths that the user copies must stay whole, so they may exceed the terminal's width.
 COPIED = re.compile(r"\s*(replay: |# )?(aftermath |mine |RUST_LOG=|expect = |report: |--> |/\S+$)")
-# A command that the program suggests has a line of its own, or stands between backticks.
-SUGGESTED = re.compile(r"(?m)^\s*(?:replay: |shrink: |# )?(aftermath \w+ \S.*)$|`(aftermath \w+\s[^`]*)`")
+# A command that the program suggests stands between backticks, or has a line of its own. That line may
+# follow a `cd`.
+SUGGESTED = re.compile(
+    r"(?m)^(?P<cd> *cd \S.*\n)?\s*(?:replay: |shrink: |# )?(?P<line>aftermath \w+ \S.*)$"
+    r"|`(?P<quoted>aftermath \w+\s[^`]*)`"
+)
 # Such a command may find a violation or lack evidence. It must be no mistake, and must run something.
 SUGGESTED_CODES = {0, 1, 3}
 EXIT_CODE = re.compile(r"#.*exit code (\d+)$")
@@ -165,7 +169,7 @@ class Terminal:
     def follow_advice(self, command: Command, printed: str) -> None:
         """Runs each suggested command as it is printed, in a copy of the folder."""
         for match in SUGGESTED.finditer(printed):
-            suggested = match[1] or " ".join(match[2].split())
+            suggested = (match["cd"] or "") + (match["line"] or " ".join(match["quoted"].split()))
             if suggested in self.followed:
                 continue
             self.followed.add(suggested)
