@@ -173,7 +173,9 @@ class Terminal:
             if suggested in self.followed:
                 continue
             self.followed.add(suggested)
-            ran = self.execute(f'(copy=$(mktemp -d); cp -a . "$copy"; cd "$copy"; {suggested}\n)')
+            # The copy stands beside the folder, so that relative paths out of it still hold.
+            copy = 'copy=$(mktemp -d "$PWD.XXXX"); cp -a . "$copy"; cd "$copy"'
+            ran = self.execute(f"({copy}; {suggested}\n)")
             if ran.returncode not in SUGGESTED_CODES:
                 raise Mismatch(
                     f"`{command.text}` suggests `{suggested}`, which exits with "
