@@ -39,6 +39,8 @@ This machine can sweep applications and clusters:
   this folder      is open to the nodes
 ";
 
+const EXPERIMENTAL: &str = "Virtual time on aarch64 is experimental.\n";
+
 /// What a scenario needs of the machine's files, and does not find.
 pub struct MissingFiles(Vec<Lack>);
 
@@ -70,7 +72,8 @@ pub fn check_for_sweep(folder: &Path) -> Result<String, String> {
         of_tracing: tracing::lack().map_err(|error| error.to_string())?,
         of_files: Vec::from_iter(folder::lack(folder, &[])),
     };
-    lacks.message("a sweep", || true).map_or(Ok(NOTHING_IS_MISSING.to_string()), Err)
+    let caveat = if cfg!(target_arch = "aarch64") { EXPERIMENTAL } else { "" };
+    lacks.message("a sweep", || true).map_or(Ok(format!("{NOTHING_IS_MISSING}{caveat}")), Err)
 }
 
 struct Lacks {
