@@ -6,6 +6,7 @@ Each check is a function below, and gets a fresh guest."""
 
 import json
 import os
+import re
 import shlex
 import shutil
 import subprocess
@@ -129,6 +130,21 @@ def large_pages():
     os.environ["VECTORS"] = "sve128=on"
     conformance("linux-image-arm64-16k", 16384)
     del os.environ["VECTORS"]
+
+
+def faults():
+    """Faults of clocks and of syncs take effect in virtual time, and are refused in real time."""
+    job = Job("faults", HERE / "faults.toml").aftermath("real", "run", "faults.toml")
+    job.aftermath("virtual", "run", "faults.toml", "--deterministic").in_guest()
+    assert "in real time, it needs x86_64; pass `--deterministic`" in job.printed("real", 2)
+    (record,) = job.records("virtual", 0)
+    folder = job.folder / "out/virtual" / record["history"]["folder"]
+    logs = [(folder / f"{node}.log").read_text() for node in ["n1", "n2", "n3"]]
+    jumped, slow, right = ([int(date) for date in re.findall(r"date (\d+)", log)] for log in logs)
+    assert len([date for date in jumped if date - jumped[0] > 3600]) == 2, jumped
+    # Four seconds at half the speed are two rounds less.
+    assert len(right) - len(slow) == 2, (slow, right)
+    assert [len(re.findall(r"refused$", log, re.MULTILINE)) for log in logs] == [0, 0, 2], logs
 
 
 def old_kernel():

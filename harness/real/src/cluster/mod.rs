@@ -141,7 +141,7 @@ impl Hosts for Cluster {
         let missing_files = self.missing_files.get_or_init(|| MissingFiles::of(&self.spec));
         machine::check(&self.spec, plan, missing_files)?;
         self.unpacked()?;
-        Ok(preflight::check_machine(plan)?)
+        Ok(preflight::check_machine(&self.spec, plan)?)
     }
 
     fn self_test(&self, plan: &WorkloadPlan) -> Result<Vec<Control>, RunError> {

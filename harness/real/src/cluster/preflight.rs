@@ -27,9 +27,9 @@ pub fn check_scenario(spec: &ClusterSpec, plan: &WorkloadPlan) -> Result<()> {
 }
 
 /// Rejects the faults that this kernel or architecture cannot do.
-pub fn check_machine(plan: &WorkloadPlan) -> Result<()> {
+pub fn check_machine(spec: &ClusterSpec, plan: &WorkloadPlan) -> Result<()> {
     for fault in &plan.faults {
-        check_tracer(Family::of(fault).needs()).map_err(|error| {
+        check_tracer(Family::of(fault).needs(), spec.deterministic).map_err(|error| {
             error.context(format!("`{}` cannot be injected here", fault.settings.entry().name))
         })?;
     }
@@ -39,7 +39,7 @@ pub fn check_machine(plan: &WorkloadPlan) -> Result<()> {
 /// Whether this machine could inject the faults of a plan if the cluster ran in real time.
 pub fn fits_real_time(spec: &ClusterSpec, plan: &WorkloadPlan) -> bool {
     let in_real_time = ClusterSpec { deterministic: false, ..spec.clone() };
-    check_scenario(&in_real_time, plan).is_ok() && check_machine(plan).is_ok()
+    check_scenario(&in_real_time, plan).is_ok() && check_machine(&in_real_time, plan).is_ok()
 }
 
 /// Gives the plan of a self-test a power loss for each role, if this machine can inject one. These
@@ -54,17 +54,21 @@ pub fn ready_for_power_loss(spec: &ClusterSpec, plan: WorkloadPlan) -> WorkloadP
         draws: None,
     });
     let ready = WorkloadPlan { faults: faults.collect(), ..plan.clone() };
-    if check_machine(&ready).is_ok() { ready } else { plan }
+    if check_machine(spec, &ready).is_ok() { ready } else { plan }
 }
 
-fn check_tracer(needs: Needs) -> Result<()> {
-    if needs.failing_syncs && !REWRITES {
-        return Err(Error::Setup("it needs x86_64".into()));
+fn check_tracer(needs: Needs, is_virtual: bool) -> Result<()> {
+    // Virtual time sets clocks and fails syncs by itself, without the tracer of real time.
+    if !is_virtual && !REWRITES && (needs.traced_clocks || needs.failing_syncs) {
+        return Err(Error::Setup(
+            "in real time, it needs x86_64; pass `--deterministic`, or write `deterministic = true`"
+                .into(),
+        ));
     }
     if needs.traced_syncs {
         tracer::probe(false)?;
     }
-    if needs.traced_clocks {
+    if needs.traced_clocks && !is_virtual {
         tracer::probe(true)?;
     }
     Ok(())
