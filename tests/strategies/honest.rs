@@ -48,7 +48,7 @@ fn every_strategy_is_clean_and_a_second_failure_ends_as_the_first() {
     }
 
     let mut first_only = scenario.clone();
-    first_only.seeds = 0..scenario.seeds.end.min(15);
+    first_only.seeds.end = scenario.seeds.end.min(scenario.seeds.start + 15);
     first_only.cases.retain(|case| case.config.faults.len() == 2);
     assert!(first_only.cases.len() >= 12, "most cases have a second failure");
     for case in &mut first_only.cases {
