@@ -41,13 +41,12 @@ pub struct Verdict {
 }
 
 impl Verdict {
-    /// Breaks a run that shows less than `--guarantee` demands. One that would pass although its
-    /// counts are not final becomes inconclusive.
+    /// Breaks a run that shows less than `--guarantee` demands. Any other run whose counts are not
+    /// final may hide a violation, so the runs that held cannot make up for it.
     pub fn demand(&mut self, demanded: &Guarantee) {
-        let would_pass = matches!(self.status, Status::Held | Status::NotCovered);
         if !self.certainty.missed(demanded, &self.observed).is_empty() {
             self.status = Status::Broken;
-        } else if would_pass && !self.certainty.is_final() {
+        } else if self.status != Status::Broken && !self.certainty.is_final() {
             self.status = Status::Inconclusive;
             self.unproven = self.certainty.doubt.or(Some(Unproven::Undecided));
             self.reasons.insert(0, not_shown(demanded, self.doubted.as_deref()));
@@ -202,5 +201,37 @@ fn end_as_the_reference(run: &mut RunLog, reference: &ReferenceRun) {
                 run.nodes[node].digest = digest.clone();
             }
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use aftermath_core::claims::Claims;
+    use aftermath_judge::status::Evidence;
+    use aftermath_record::record::Counts;
+
+    #[test]
+    fn a_stopped_run_with_wrong_values_casts_doubt_on_a_demand() {
+        let demanded = Claims::ExactlyOnce.guarantee();
+        let counts = Counts { expected: 9, delivered: 9, wrong: 3, ..Counts::default() };
+        let mut verdict = Verdict {
+            status: Status::Inconclusive,
+            unproven: Some(Unproven::RecoveryUntested),
+            covered: true,
+            missed: false,
+            observed: Guarantee { value: ValueClass::Diverges, ..demanded },
+            lost: 0,
+            duplicates: 0,
+            wrong: counts.wrong,
+            unexpected: 0,
+            trace_hash: None,
+            reasons: Vec::new(),
+            certainty: Certainty::of(&Evidence::of_stream(&counts), &counts, true),
+            doubted: None,
+        };
+        verdict.demand(&demanded);
+        assert_eq!(verdict.status, Status::Inconclusive);
+        assert!(verdict.unproven.is_some_and(Unproven::may_hide_a_violation));
     }
 }
