@@ -9,10 +9,17 @@ use crate::judge::timeouts::{keeps_timing_out, starved};
 use crate::world::Ended;
 use crate::world::run::RunLog;
 use aftermath_judge::status::{AfterHealing, Evidence};
-use aftermath_record::record::{Claimed, Counts};
+use aftermath_record::record::{Claimed, Counts, ValueClass};
 use aftermath_record::words;
 
-pub fn collect(case: &Comparison, counts: &Counts, claimed: &Claimed) -> Evidence {
+/// `ends_wrong` is whether the stream ended before wrong values had to be right again, and with another
+/// state than that of the reference run.
+pub fn collect(
+    case: &Comparison,
+    counts: &Counts,
+    ends_wrong: bool,
+    claimed: &Claimed,
+) -> Evidence {
     let mut system_failures = panics(case.reference, " in the reference run");
     if system_failures.is_empty() {
         system_failures = panics(case.run, "");
@@ -81,7 +88,7 @@ pub fn collect(case: &Comparison, counts: &Counts, claimed: &Claimed) -> Evidenc
             || matches!(case.reference.ended, Ended::Panicked | Ended::Limit(_)),
         accepted: case.reference_facts.outputs,
         delivered: counts.delivered + omitted,
-        after_healing: after_healing(case),
+        after_healing: after_healing(case, ends_wrong, claimed),
         pending: if cause.is_some() { None } else { pending },
         undecided: cause.into_iter().collect(),
         ..Evidence::of_stream(counts)
@@ -97,9 +104,22 @@ fn panics(run: &RunLog, place: &str) -> Vec<String> {
     panics.collect()
 }
 
+fn after_healing(case: &Comparison, ends_wrong: bool, claimed: &Claimed) -> AfterHealing {
+    let must_converge =
+        matches!(claimed, Claimed::Guarantee(claim) if claim.value == ValueClass::Converges);
+    match after_losses(case) {
+        AfterHealing::Served if must_converge && ends_wrong => AfterHealing::Untested(
+            "values were wrong, and the stream ended before they had to be right again; move \
+                 the fault earlier or lengthen the input"
+                .to_string(),
+        ),
+        seen => seen,
+    }
+}
+
 /// A run that lost outputs must deliver one that is newer than the last loss or the last failover.
 /// Losses beyond the outage are violations, so only a stream that ends within it remains untested.
-fn after_healing(case: &Comparison) -> AfterHealing {
+fn after_losses(case: &Comparison) -> AfterHealing {
     let last_lost = case.ledger.lost().map(|output| output.scheduled).max();
     let (Some(last_lost), Some(failover)) = (last_lost, case.failovers.last()) else {
         return AfterHealing::Served;

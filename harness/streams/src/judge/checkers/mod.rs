@@ -38,7 +38,7 @@ use aftermath_record::record::{
 };
 use aftermath_record::words;
 use aftermath_systems::protocol::Nanos;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// Facts about a run without faults. They are the same for all runs that are compared with it.
 pub struct ReferenceFacts {
@@ -51,6 +51,8 @@ pub struct ReferenceFacts {
     /// The number of outputs.
     outputs: u64,
     order: Order,
+    /// See [`value::last_tests`].
+    last_tests: BTreeMap<u16, Nanos>,
     /// Whether `drain_within` ended the reference run early.
     out_of_time: bool,
     /// The outputs that it loses to `sink.transaction_timeout`.
@@ -86,6 +88,7 @@ impl ReferenceFacts {
             overloaded: is_overloaded(reference),
             outputs: reference.deliveries.len() as u64,
             order,
+            last_tests: value::last_tests(reference),
             out_of_time,
             lost_to_timeouts: lost_to_timeouts(reference),
             wrong,
@@ -129,17 +132,19 @@ pub fn judge_without(case: &Comparison, excuse: Option<Excuse>) -> RunVerdict {
         || run.ended == Ended::Panicked;
     let state = if is_cut_short { Vec::new() } else { state::check(case) };
     let drained = run.ended == Ended::Drained || is_cut_short;
+    let values = value::classify(case);
     let observed = Guarantee {
         gap: counts.lost > 0,
         duplicates: counts.duplicates > 0,
-        value: value::classify(case),
+        value: values.class(),
         state_same: state.is_empty(),
         memory_bounded: memory.bounded,
         settles: drained,
     };
     let excuses = claims::excuses(case, excuse);
     let claimed = claims::claimed(case, &excuses);
-    let mut evidence = evidence::collect(case, &counts, &claimed);
+    let ends_wrong = values == value::Values::Untested && !observed.state_same;
+    let mut evidence = evidence::collect(case, &counts, ends_wrong, &claimed);
 
     let said = |w: &Witness| Finding::new(w.checker, format!("{}: {}", w.checker, w.subject));
     // No claim excuses these: they are bugs of aftermath.

@@ -3,9 +3,9 @@
 //! A value is wrong if a copy of an output carries another value than without faults. It is wrong
 //! for ever if it is still wrong after the last fault's R3 and the span of the operators have
 //! passed, and before the next take-over, from a restarted machine or a suspected leader that
-//! lives. If the stream ends before an R3, R2 counts instead: values must be right whatever the lag
-//! is. Without an R2, or without a successor for a killed leader, the run is too short to show that
-//! values stay wrong.
+//! lives. If the stream ends before an output is due after that, R2 counts instead: values must be
+//! right whatever the lag is. If none is due then either, the run is too short to show that values
+//! stay wrong, or that they become right.
 
 use super::Comparison;
 use crate::judge::metrics::recovery::FaultRecovery;
@@ -16,20 +16,63 @@ use aftermath_core::faults::{Effect, LinkEffect};
 use aftermath_judge::outputs::Delivery;
 use aftermath_record::record::ValueClass;
 use aftermath_systems::protocol::Nanos;
+use std::collections::{BTreeMap, BTreeSet};
 
-pub fn classify(case: &Comparison) -> ValueClass {
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Values {
+    Same,
+    RightAgain,
+    /// Some were wrong, and the stream ended before they had to be right again.
+    Untested,
+    StayWrong,
+}
+
+impl Values {
+    pub fn class(self) -> ValueClass {
+        match self {
+            Values::Same => ValueClass::Same,
+            Values::RightAgain | Values::Untested => ValueClass::Converges,
+            Values::StayWrong => ValueClass::Diverges,
+        }
+    }
+}
+
+pub fn classify(case: &Comparison) -> Values {
     if case.ledger.wrong().next().is_none() {
-        return ValueClass::Same;
+        return Values::Same;
     }
     let Some(last) = case.recoveries.iter().max_by_key(|from| from.at) else {
         // Wrong although no fault had an effect.
-        return ValueClass::Diverges;
+        return Values::StayWrong;
     };
+    let Some(back) = led_again(case) else { return Values::Untested };
     let new_output = last.recovery.r2.ns().map(|r2| last.at + r2);
-    let Some(recovered) = last.recovered_at.or(new_output) else {
-        return ValueClass::Converges;
-    };
-    let faults = || case.faults.iter().filter(|fault| fault.counts());
+    let recoveries = [last.recovered_at, new_output].into_iter().flatten();
+    let mut answers = recoveries.map(|recovered| values_after(case, recovered.max(back)));
+    answers.find(|answer| *answer != Values::Untested).unwrap_or(Values::Untested)
+}
+
+/// For each semantic kind, the instant before which values must have to be right for an output to
+/// test them, ns. It is when the last output is due. For windows it is when the last but one closes,
+/// because the window that is open at that instant may still be wrong.
+pub fn last_tests(reference: &RunLog) -> BTreeMap<u16, Nanos> {
+    let systems = &reference.plan.systems;
+    let mut latest: BTreeMap<u16, BTreeSet<Nanos>> = BTreeMap::new();
+    for Delivery { semantic, scheduled, .. } in reference.deliveries.iter().rev() {
+        let kept = if systems.output_paths.is_of_window(systems, semantic) { 2 } else { 1 };
+        let instants = latest.entry(semantic.kind).or_insert_with(|| BTreeSet::from([0]));
+        if instants.first() < Some(scheduled) {
+            instants.insert(*scheduled);
+        }
+        if instants.len() > kept {
+            instants.pop_first();
+        }
+    }
+    latest.into_iter().filter_map(|(kind, instants)| Some((kind, *instants.first()?))).collect()
+}
+
+/// When every killed leader had a successor with a new output, ns; `None` if one never had.
+fn led_again(case: &Comparison) -> Option<Nanos> {
     // Another fault may have come before a killed leader had a successor.
     let mut stopped = case.recoveries.iter().filter(|recovery| {
         let fault = case.fault(recovery.fault);
@@ -40,10 +83,13 @@ pub fn classify(case: &Comparison) -> ValueClass {
         let instance = case.run.plan.systems.node(case.fault(from.fault).node).instance;
         case.run.mark_after(instance, "took-over", from.at).unwrap_or(0)
     };
-    let back =
-        stopped.try_fold(0, |latest, from| Some(from.back_at?.max(led_at(from)).max(latest)));
-    let Some(back) = back else { return ValueClass::Converges };
-    let recovered = led_on(case, recovered.max(back).max(set_back_until(case)));
+    stopped.try_fold(0, |latest, from| Some(from.back_at?.max(led_at(from)).max(latest)))
+}
+
+/// What the outputs show if the system counts as recovered at this instant.
+fn values_after(case: &Comparison, recovered: Nanos) -> Values {
+    let faults = || case.faults.iter().filter(|fault| fault.counts());
+    let recovered = led_on(case, recovered.max(set_back_until(case)));
     // Old inputs that come again spoil new outputs until then.
     let old_inputs = faults().map(|fault| old_inputs_until(case.run, fault.hit));
     let limit = old_inputs.fold(recovered, Nanos::max) + span_ns(&case.run.plan.systems);
@@ -63,7 +109,17 @@ pub fn classify(case: &Comparison) -> ValueClass {
     let for_ever = |wrong: &Delivery| {
         wrong.scheduled > *closing.get(&wrong.semantic.kind).unwrap_or(&limit) && wrong.at < again
     };
-    if case.ledger.wrong().any(for_ever) { ValueClass::Diverges } else { ValueClass::Converges }
+    let is_tested = |wrong: &Delivery| {
+        let last_test = case.reference_facts.last_tests.get(&wrong.semantic.kind);
+        last_test.is_some_and(|at| *at > limit)
+    };
+    if case.ledger.wrong().any(for_ever) {
+        Values::StayWrong
+    } else if case.ledger.wrong().all(is_tested) {
+        Values::RightAgain
+    } else {
+        Values::Untested
+    }
 }
 
 /// Recovery may rest on outputs that a replaced leader had sent. Extends it to the first new output

@@ -96,7 +96,7 @@ pub fn timeline(case: &Comparison, stretch: Option<&Range<Nanos>>) -> Timeline {
         dataflow: dataflow(&case.run.plan.systems, &case.faults),
         surplus: surplus(&case.run.deliveries, expected, zero),
         wrong: wrong.map(|(first, last)| (micros(*first, zero), micros(*last, zero))),
-        stays_wrong: classify_values(case) == ValueClass::Diverges,
+        stays_wrong: classify_values(case).class() == ValueClass::Diverges,
         ..Timeline::default()
     };
     let has_messages = case.run.nodes.iter().all(|node| node.log.passages.is_some());
