@@ -41,6 +41,12 @@ impl Certainty {
         self.is_whole && self.doubt.is_none() && !self.has_pending_outputs
     }
 
+    /// What a run lacks to show a guarantee, given its [worst gap](Evidence::worst_gap). Counts that
+    /// are not final may hide a violation, so the runs that held cannot make up for them.
+    pub fn lack(self, worst_gap: Option<Unproven>) -> Option<Unproven> {
+        if self.is_final() { worst_gap } else { self.doubt.or(Some(Unproven::Undecided)) }
+    }
+
     /// The properties of the demanded guarantee that the run has certainly missed:
     ///
     /// | property | certain if |
@@ -86,7 +92,8 @@ impl Demand {
     /// | is certainly weaker than demanded | `Some(false)` | becomes broken |
     /// | has all evidence, and the final counts that the demand needs | `Some(true)` | stays |
     /// | is neither, and was held or not covered | `None` | becomes inconclusive |
-    /// | is neither, and was broken or inconclusive | `None` | stays |
+    /// | is neither, and was inconclusive | `None` | stays, and casts doubt unless its counts are final |
+    /// | is neither, and was broken | `None` | stays |
     pub fn apply(self, record: &mut Record) {
         let guarantee = self.guarantee;
         let observed = observed(record);
@@ -94,11 +101,11 @@ impl Demand {
         let certainty = Certainty::of(&self.evidence, &record.counts, record.was_stopped());
         let doubt = certainty.doubt;
         let missed = certainty.missed(&guarantee, &observed);
-        let missing = self.evidence.missing();
+        let (gap, why) = self.evidence.worst_gap().unzip();
         // To show a guarantee takes more than to miss nothing: a count that is absent misses nothing.
         let uncounted = uncounted(&guarantee, record);
-        let is_shown = certainty.is_final() && missing.is_empty() && uncounted.is_none();
-        let met = if missed.is_empty() { is_shown.then_some(true) } else { Some(false) };
+        let lack = certainty.lack(gap).or(uncounted.map(|_| Unproven::Undecided));
+        let met = if missed.is_empty() { lack.is_none().then_some(true) } else { Some(false) };
         // The record keeps the status that the claims alone gave, since the demand may replace it.
         let claim_status = Some(record.claim_status());
         record.demanded = Some(Demanded { guarantee, met, claim_status });
@@ -114,16 +121,15 @@ impl Demand {
             record.unproven = doubt;
             record.grounds = Some(record.grounds());
         } else if met.is_none() && matches!(record.status, Status::Held | Status::NotCovered) {
-            // The reason is a gap that may hide a violation if there is one, and else the first gap.
-            let first = missing.iter().find(|(gap, _)| doubt.is_none_or(|it| it == *gap));
-            let (gap, why) = match first {
-                Some((gap, why)) => (*gap, Some(why.as_str())),
-                None => (Unproven::Undecided, uncounted),
-            };
             record.grounds = Some(record.grounds());
-            record.reasons.insert(0, not_shown(&guarantee, why));
+            record.reasons.insert(0, not_shown(&guarantee, why.as_deref().or(uncounted)));
             record.status = Status::Inconclusive;
-            record.unproven = Some(gap);
+            record.unproven = lack;
+        } else if record.status == Status::Inconclusive
+            && !certainty.is_final()
+            && !record.casts_doubt()
+        {
+            record.unproven = lack;
         }
     }
 }

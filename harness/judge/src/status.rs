@@ -111,8 +111,13 @@ impl Evidence {
         self.clone().missing().into_iter().find(|(gap, _)| gap.may_hide_a_violation())
     }
 
+    /// The [doubt](Evidence::doubt) if there is one, and else the first thing that is missing.
+    pub fn worst_gap(&self) -> Option<(Unproven, String)> {
+        self.doubt().or_else(|| self.clone().missing().into_iter().next())
+    }
+
     /// Everything that is missing, with its reason.
-    pub(super) fn missing(self) -> Vec<(Unproven, String)> {
+    fn missing(self) -> Vec<(Unproven, String)> {
         let failures = self.system_failures.into_iter();
         let mut missing: Vec<_> = failures.map(|why| (Unproven::Failed, why)).collect();
         if self.accepted == 0 {

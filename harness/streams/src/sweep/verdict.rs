@@ -36,20 +36,22 @@ pub struct Verdict {
     pub trace_hash: Option<u64>,
     pub reasons: Vec<String>,
     certainty: Certainty,
-    /// The reason for the doubt of `certainty`. A run that is not covered has it nowhere else.
-    doubted: Option<String>,
+    /// The worst gap in its evidence, with the reason. A run that is not covered has it nowhere else.
+    gap: Option<(Unproven, String)>,
 }
 
 impl Verdict {
-    /// Breaks a run that shows less than `--guarantee` demands. Any other run whose counts are not
-    /// final may hide a violation, so the runs that held cannot make up for it.
+    /// Breaks a run that shows less than `--guarantee` demands. Any other run is inconclusive if it
+    /// [lacks](Certainty::lack) evidence.
     pub fn demand(&mut self, demanded: &Guarantee) {
+        let (gap, why) = self.gap.clone().unzip();
+        let lack = self.certainty.lack(gap);
         if !self.certainty.missed(demanded, &self.observed).is_empty() {
             self.status = Status::Broken;
-        } else if self.status != Status::Broken && !self.certainty.is_final() {
+        } else if self.status != Status::Broken && lack.is_some() {
             self.status = Status::Inconclusive;
-            self.unproven = self.certainty.doubt.or(Some(Unproven::Undecided));
-            self.reasons.insert(0, not_shown(demanded, self.doubted.as_deref()));
+            self.unproven = lack;
+            self.reasons.insert(0, not_shown(demanded, why.as_deref()));
         }
     }
 
@@ -73,7 +75,7 @@ impl Verdict {
         let trace_hash = |v: &Verdict| if whole { v.trace_hash } else { None };
         let said = |v: &Verdict| Verdict {
             reasons: Vec::new(),
-            doubted: None,
+            gap: None,
             trace_hash: trace_hash(v),
             ..v.clone()
         };
@@ -121,7 +123,7 @@ pub fn judge(run: &RunLog, own: usize, reference: &ReferenceRun) -> Verdict {
         trace_hash: Some(run.hash),
         reasons,
         certainty: Certainty::of(&evidence, &counts, was_stopped),
-        doubted: evidence.doubt().map(|(_, why)| why),
+        gap: evidence.worst_gap(),
     }
 }
 
@@ -211,27 +213,42 @@ mod tests {
     use aftermath_judge::status::Evidence;
     use aftermath_record::record::Counts;
 
-    #[test]
-    fn a_stopped_run_with_wrong_values_casts_doubt_on_a_demand() {
-        let demanded = Claims::ExactlyOnce.guarantee();
-        let counts = Counts { expected: 9, delivered: 9, wrong: 3, ..Counts::default() };
-        let mut verdict = Verdict {
-            status: Status::Inconclusive,
-            unproven: Some(Unproven::RecoveryUntested),
-            covered: true,
+    /// The verdict of a run with these counts that has observed exactly once.
+    fn verdict(status: Status, counts: Counts, was_stopped: bool) -> Verdict {
+        let evidence = Evidence::of_stream(&counts);
+        Verdict {
+            status,
+            unproven: None,
+            covered: status != Status::NotCovered,
             missed: false,
-            observed: Guarantee { value: ValueClass::Diverges, ..demanded },
+            observed: Claims::ExactlyOnce.guarantee(),
             lost: 0,
             duplicates: 0,
             wrong: counts.wrong,
             unexpected: 0,
             trace_hash: None,
             reasons: Vec::new(),
-            certainty: Certainty::of(&Evidence::of_stream(&counts), &counts, true),
-            doubted: None,
-        };
-        verdict.demand(&demanded);
+            certainty: Certainty::of(&evidence, &counts, was_stopped),
+            gap: evidence.worst_gap(),
+        }
+    }
+
+    #[test]
+    fn a_stopped_run_with_wrong_values_casts_doubt_on_a_demand() {
+        let counts = Counts { expected: 9, delivered: 9, wrong: 3, ..Counts::default() };
+        let mut verdict = verdict(Status::Inconclusive, counts, true);
+        verdict.unproven = Some(Unproven::RecoveryUntested);
+        verdict.observed.value = ValueClass::Diverges;
+        verdict.demand(&Claims::ExactlyOnce.guarantee());
         assert_eq!(verdict.status, Status::Inconclusive);
         assert!(verdict.unproven.is_some_and(Unproven::may_hide_a_violation));
+    }
+
+    #[test]
+    fn a_run_outside_the_fault_model_that_tested_nothing_does_not_meet_a_demand() {
+        let mut verdict = verdict(Status::NotCovered, Counts::default(), false);
+        verdict.demand(&Claims::ExactlyOnce.guarantee());
+        assert_eq!(verdict.status, Status::Inconclusive);
+        assert_eq!(verdict.unproven, Some(Unproven::NoInput));
     }
 }
