@@ -1,8 +1,9 @@
 //! The judge finds each mistake that a log shows, and excuses none for longer than it must. These
 //! tests change the logs of honest runs, or time a second fault by the repair after the first.
 
-use crate::support::{SMALL, judge, judge_logs, parse, reference_of, run_one};
-use aftermath_record::record::{Checker, Claimed, Record, Status};
+use crate::support::{SMALL, judge, judge_logs, parse, reference_of, run_one, text_of};
+use aftermath_core::claims::Claims;
+use aftermath_record::record::{Checker, Claimed, Record, Status, ValueClass};
 use aftermath_runner::dataflow::world::Ended;
 use aftermath_runner::dataflow::world::run::RunLog;
 use aftermath_systems::protocol::{MILLISECOND, Payload};
@@ -81,6 +82,45 @@ fn evidence_is_about_the_promise_that_was_broken() {
     assert_eq!(checkers, [Checker::WrongValue]);
 }
 
+/// The window loses its 300 ms of state at this instant of a stream of 1 s.
+fn lost_window(at: &str) -> Record {
+    let text = format!(
+        r#"
+strategies = ["amnesia"]
+pipeline = {{ name = "window", protect = ["window"], options = {{ span = "300ms" }} }}
+input = {{ generated = {{ tuples = 1000, keys = 5 }}, rate_per_s = 1000 }}
+timing = {{ heartbeat = "10ms", misses = 3, redirect = "5ms" }}
+[[fault]]
+machine-loss = {{ node = "window" }}
+at = "{at}"
+"#
+    );
+    judged(&text, |_| ())
+}
+
+#[test]
+fn values_must_be_seen_to_become_right_for_a_claim_that_they_do() {
+    let early = lost_window("400ms");
+    assert_eq!((early.status, early.observed.value), (Status::Held, ValueClass::Converges));
+
+    let late = lost_window("800ms");
+    assert!(late.counts.wrong > 0);
+    assert_eq!(late.status, Status::Inconclusive);
+    assert!(late.reasons[0].contains("before they had to be right again"), "{:?}", late.reasons);
+}
+
+/// With this seed, only the very last output has a normal lag again.
+#[test]
+fn values_stay_wrong_also_if_the_lag_is_normal_only_at_the_end() {
+    let path = "scenarios/honest.toml";
+    let scenario = parse(&format!("strategies = [\"amnesia\"]\n{}", text_of(path)), path);
+    let case = scenario.cases.iter().find(|case| case.name == "links that jitter").unwrap();
+    let (run, reference) =
+        (run_one(&case.config, 50, false), reference_of(&case.config, 50, false));
+    let record = judge_logs(&scenario, case, 50, &run, &reference);
+    assert_eq!(record.observed.value, ValueClass::Diverges);
+}
+
 /// The replicas live and hear no heartbeats of each other, so each deposes the other in turn.
 const DEPOSED: &str = r#"
 strategies = ["amnesia"]
@@ -110,6 +150,19 @@ fn a_duplicate_breaks_a_run_that_is_ended_before_its_stream() {
     let grounds = record.grounds();
     let checkers = Vec::from_iter(grounds.violations.iter().map(|violation| violation.checker));
     assert_eq!((checkers, grounds.cut_short), (vec![Checker::Duplicate], true));
+}
+
+#[test]
+#[ignore = "gate"]
+fn a_run_that_is_ended_before_its_stream_casts_doubt_on_a_demand() {
+    let mut scenario = parse(DEPOSED, "scenarios/judge.toml");
+    let case = scenario.cases[0].clone();
+    let (run, reference) = (run_one(&case.config, 0, false), reference_of(&case.config, 0, false));
+    assert!(!judge_logs(&scenario, &case, 0, &run, &reference).casts_doubt());
+
+    scenario.demanded = Some(Claims::ExactlyOnce);
+    let record = judge_logs(&scenario, &case, 0, &run, &reference);
+    assert_eq!((record.status, record.casts_doubt()), (Status::Inconclusive, true));
 }
 
 #[test]
