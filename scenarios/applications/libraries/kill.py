@@ -26,6 +26,7 @@ JOBS = (1, 2, 3)
 # Redis's replies to a blocking command that has timed out, in both versions of its protocol.
 EMPTY_REPLIES = (b"*-1\r\n", b"$-1\r\n", b"_\r\n")
 NOBODY = 65534
+LATE_S = 0.05
 
 
 def free_port() -> int:
@@ -133,19 +134,24 @@ class Experiment:
         """Relays one connection. Whatever the worker has sent before its death still arrives."""
         from_server, to_server = await asyncio.open_connection(HOST, port)
         awaits_fatal_reply = False
+        awaits_late_reply = False
 
         async def relay_requests() -> None:
-            nonlocal awaits_fatal_reply
+            nonlocal awaits_fatal_reply, awaits_late_reply
             with suppress(ConnectionError):
                 while request := await from_worker.read(1 << 16):
                     if re.search(self.options.request.encode(), request, re.DOTALL):
                         awaits_fatal_reply = True
+                    late = self.options.late
+                    awaits_late_reply = bool(late and re.search(late.encode(), request, re.DOTALL))
                     to_server.write(request)
                 to_server.write_eof()
 
         requests = asyncio.create_task(relay_requests())
         with suppress(ConnectionError):
             while reply := await from_server.read(1 << 16):
+                if awaits_late_reply and self.killed.is_set():
+                    await asyncio.sleep(LATE_S)
                 if awaits_fatal_reply and self.victim and reply not in EMPTY_REPLIES:
                     victim = self.victim
                     self.victim = None
@@ -217,6 +223,11 @@ def main() -> None:
         type=float,
         metavar="SECONDS",
         help="send SIGTERM instead of SIGKILL, this long after the reply, or before it if negative",
+    )
+    parser.add_argument(
+        "--late",
+        metavar="REQUEST",
+        help="from the fatal reply on, delay the replies to such requests by 50 ms",
     )
     parser.add_argument("--var", action="append", default=[], metavar="NAME=VALUE")
     options = parser.parse_args()
