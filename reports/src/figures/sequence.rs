@@ -14,6 +14,7 @@ use aftermath_terminal::sequence::{Entry, EntryKind, entries, is_client};
 /// The findings of a case that get a diagram.
 pub(crate) const DIAGRAMS_MAX: usize = 30;
 
+const PLAIN_TITLE: &str = "the calls around the fault";
 const WIDTH: i32 = 680;
 /// The right end of the times.
 const TIMES: i32 = 84;
@@ -75,14 +76,22 @@ impl Lanes {
 
 /// The diagram of a run; `None` if it has no fault at a step, or no points.
 pub(crate) fn sequence(record: &Record) -> Option<Scene> {
+    titled(record, step_run::finding(record).as_deref().unwrap_or(PLAIN_TITLE))
+}
+
+/// The same for a place whose heading already states the finding.
+pub(crate) fn below_its_finding(record: &Record) -> Option<Scene> {
+    titled(record, PLAIN_TITLE)
+}
+
+fn titled(record: &Record, title: &str) -> Option<Scene> {
     let entries = entries(record);
     if entries.is_empty() {
         return None;
     }
     let run = &record.run;
     let name = format!("{}: {}, seed {}", run.scenario, shown_case(&run.case), run.seed);
-    let title = step_run::finding(record).unwrap_or_else(|| "the calls around the fault".into());
-    let (mut scene, heading_y) = headed(WIDTH, &capital(&title), &name);
+    let (mut scene, heading_y) = headed(WIDTH, &capital(title), &name);
     let lanes = Lanes::of(&entries, record.history.as_deref()?);
     let top = heading_y + 30;
     let bottom = top + 12 + entries.iter().map(height).sum::<i32>();

@@ -3,7 +3,7 @@
 
 use super::history::links;
 use super::{svg, tradeoff};
-use crate::figures::sequence::{DIAGRAMS_MAX, sequence};
+use crate::figures::sequence::{DIAGRAMS_MAX, below_its_finding};
 use aftermath_record::files::RenderError;
 use aftermath_record::record::Status;
 use aftermath_record::summary::findings::Finding;
@@ -88,7 +88,7 @@ fn cell(cell: Option<&StepCell>, findings: &[Finding]) -> Value {
 fn finding(row: &Row, index: usize, finding: &Finding) -> Result<Value, RenderError> {
     let outcome = finding.example;
     let record = &outcome.record;
-    let diagram = if index < DIAGRAMS_MAX { sequence(record) } else { None };
+    let diagram = if index < DIAGRAMS_MAX { below_its_finding(record) } else { None };
     let history = record.history.as_deref();
     Ok(context! {
         mark => Serde(words::finding(outcome)),
