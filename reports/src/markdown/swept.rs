@@ -65,7 +65,7 @@ fn steps(rows: &[StepRow]) -> String {
             Field::text("step", row.name.to_owned()),
         ];
         if has_counts {
-            fields.push(Field::number("times", words::count_text(row)));
+            fields.push(Field::number("occurs", words::count_text(row)));
         }
         let cells =
             faults.iter().map(|fault| Field::text(fault, words::cell_text(row.cell(fault))));

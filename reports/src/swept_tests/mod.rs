@@ -190,7 +190,7 @@ fn a_fault_that_was_not_asked_for_has_no_column_and_is_skipped() {
         step.faults[1].runs = 0;
     }
     assert_eq!(verdict(&records), Status::Held);
-    assert_says(&terminal(&records), "step of worker times process-crash XREADGROUP");
+    assert_says(&terminal(&records), "step of worker occurs process-crash XREADGROUP");
     let results = junit_results(&records);
     assert_eq!(results.iter().filter(|line| line.ends_with("lost-reply: skipped")).count(), 2);
 }

@@ -17,7 +17,7 @@ const NAME_ROOM_MIN: usize = 24;
 /// A name that is wider than this wraps before the table takes a narrower form.
 const NAME_ROOM: usize = 30;
 const INDENT: usize = 2;
-const TIMES: &str = "times";
+const TIMES: &str = "occurs";
 /// The start of a fault's name that a short title leaves out.
 const PROCESS: &str = "process-";
 
