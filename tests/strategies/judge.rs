@@ -109,6 +109,28 @@ fn values_must_be_seen_to_become_right_for_a_claim_that_they_do() {
     assert!(late.reasons[0].contains("before they had to be right again"), "{:?}", late.reasons);
 }
 
+/// No output is due a whole window after the fault, whether the window is beside the sum or behind it.
+#[test]
+fn a_long_window_does_not_hide_that_a_sum_stays_wrong() {
+    for from in ["in", "total"] {
+        let text = format!(
+            r#"
+strategies = ["amnesia"]
+input = {{ generated = {{ tuples = 400, keys = 5 }}, rate_per_s = 400 }}
+timing = {{ heartbeat = "10ms", misses = 3, redirect = "5ms" }}
+fault = [{{ machine-loss.node = "total", at = "300ms" }}]
+[pipeline.operators]
+in = {{ kind = "source" }}
+total = {{ kind = "sum", from = "in", partition = "key" }}
+window = {{ kind = "tumbling-window", from = "{from}", window = "5s" }}
+ledger = {{ kind = "sink", from = "total" }}
+board = {{ kind = "sink", from = "window" }}
+"#
+        );
+        assert_eq!(judged(&text, |_| ()).observed.value, ValueClass::Diverges, "{from}");
+    }
+}
+
 /// With this seed, only the very last output has a normal lag again.
 #[test]
 fn values_stay_wrong_also_if_the_lag_is_normal_only_at_the_end() {

@@ -7,7 +7,7 @@
 use super::Comparison;
 use crate::world::run::{NodeLog, RunLog};
 use aftermath_record::record::{Checker, Witness};
-use aftermath_systems::operator::{Digest, OperatorClass};
+use aftermath_systems::operator::{Digest, OperatorClass, Span};
 use aftermath_systems::plan::InstancePlan;
 use aftermath_systems::protocol::NodeId;
 
@@ -49,6 +49,19 @@ pub fn check(case: &Comparison) -> Vec<Witness> {
         }
     }
     witnesses
+}
+
+/// Whether a leader that never forgets an input ends with another state than without faults.
+pub fn is_wrong_for_good(case: &Comparison) -> bool {
+    let systems = &case.run.plan.systems;
+    let state = |run, instance| leader(run, instance).map(|digest| digest.state);
+    systems.instances.iter().any(|instance| {
+        let operator = systems.operator(instance.operator).operator();
+        let found = state(case.run, instance);
+        operator.is_some_and(|logic| logic.span() == Span::Unbounded)
+            && found.is_some()
+            && found != state(case.reference, instance)
+    })
 }
 
 fn told(state: Option<u64>) -> String {

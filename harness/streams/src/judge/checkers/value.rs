@@ -4,12 +4,13 @@
 //! for ever if it is still wrong after the last fault's R3 and the span of the operators have
 //! passed, and before the next take-over, from a restarted machine or a suspected leader that
 //! lives. If the stream ends before an output is due after that, R2 counts instead: values must be
-//! right whatever the lag is. If none is due then either, the run is too short to show that values
-//! stay wrong, or that they become right.
+//! right whatever the lag is. If none is due then either, the outputs cannot show whether values
+//! stay wrong. They do if an operator that never forgets an input ends with a wrong state.
 
-use super::Comparison;
+use super::{Comparison, state};
 use crate::judge::metrics::recovery::FaultRecovery;
 use crate::plan::reach::span_ns;
+use crate::world::Ended;
 use crate::world::machine::FaultHit;
 use crate::world::run::RunLog;
 use aftermath_core::faults::{Effect, LinkEffect};
@@ -38,6 +39,14 @@ impl Values {
 }
 
 pub fn classify(case: &Comparison) -> Values {
+    let has_final_states = [case.run, case.reference].iter().all(|run| run.ended == Ended::Drained);
+    match of_outputs(case) {
+        Values::Untested if has_final_states && state::is_wrong_for_good(case) => Values::StayWrong,
+        values => values,
+    }
+}
+
+fn of_outputs(case: &Comparison) -> Values {
     if case.ledger.wrong().next().is_none() {
         return Values::Same;
     }
