@@ -19,7 +19,7 @@ const NAMES_MAX: usize = 4;
 type Sentence = fn(&Conditions, bool) -> Option<String>;
 
 /// The causes of losses come first.
-const SENTENCES: [Sentence; 19] = [
+const SENTENCES: [Sentence; 20] = [
     |of, _| lost(of, Loss::TransactionTimeout),
     |of, _| lost(of, Loss::Failover),
     |of, _| lost(of, Loss::SourceCannotReplay),
@@ -35,6 +35,7 @@ const SENTENCES: [Sentence; 19] = [
     |of, _| of.deduplicating_reader.map(deduplicated),
     |of, _| free_replay(of),
     |of, _| free_restore(of),
+    |of, _| free_checkpoints(of),
     |of, _| engine_notes::whole_job_restarts(of),
     |of, _| engine_notes::skipped_checkpoints(of),
     |of, _| of.scale.map(sampled),
@@ -261,6 +262,16 @@ fn free_restore(conditions: &Conditions) -> Option<String> {
         format!(
             "the state of {operators} is restored in no time, so recovery looks too fast; set \
              `storage.restore_bytes_per_s`"
+        )
+    })
+}
+
+fn free_checkpoints(conditions: &Conditions) -> Option<String> {
+    (!conditions.free_checkpoints.is_empty()).then(|| {
+        let operators = list(conditions.free_checkpoints.iter().cloned().collect());
+        format!(
+            "checkpoints contain nothing of the `state_bytes` of {operators}, so they look too \
+             cheap; set `pipeline.state_changes`"
         )
     })
 }

@@ -120,3 +120,14 @@ fn a_restore_without_a_bandwidth_is_named() {
     assert_eq!(free("checkpoint-rollback", "storage.restore_bytes_per_s = '1GB'"), [""; 0]);
     assert_eq!(free("passive-standby", ""), [""; 0]);
 }
+
+#[test]
+fn checkpoints_without_a_share_that_changes_are_named() {
+    let notes = |strategy, rest: &str| {
+        caveats::of_run(&held(strategy, &format!("{JOB}{rest}")).conditions).join("\n")
+    };
+    let note = "nothing of the `state_bytes` of count";
+    assert!(notes("passive-standby", "").contains(note));
+    assert!(!notes("passive-standby", "pipeline.state_changes.count = '5%'").contains(note));
+    assert!(!notes("checkpoint-rollback", "").contains(note));
+}

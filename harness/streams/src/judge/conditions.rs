@@ -42,6 +42,7 @@ pub fn conditions(case: &Comparison, observed: &Guarantee) -> Conditions {
         held_back: if is_steady { held_back(reference) } else { None },
         free_replay: free_replay(case),
         free_restore: free_restore(case.run),
+        free_checkpoints: free_checkpoints(reference),
         unbounded_memory: !is_bounded,
         checkpoints: checkpoints(reference),
         losses: checkers::losses(case),
@@ -211,6 +212,21 @@ fn free_restore(run: &RunLog) -> BTreeSet<String> {
         run.plan.storage.restore_bytes_per_s == 0 && machine.log.restored_bytes >= LARGE_STATE_BYTES
     });
     restored.map(|(node, _)| run.plan.systems.operator_of(node).name.clone()).collect()
+}
+
+/// The operators whose incremental checkpoints leave out all of their `state_bytes`, unless the
+/// scenario has chosen which states change.
+fn free_checkpoints(reference: &RunLog) -> BTreeSet<String> {
+    let plan = &reference.plan;
+    let is_free = |id: &OperatorId| {
+        let operator = plan.systems.operator(*id);
+        !plan.has_state_changes
+            && operator.protected
+            && operator.state_bytes > 0
+            && plan.strategy(*id).checkpoints_are_incremental() == Some(true)
+    };
+    let free = tasks(&plan.systems).filter(is_free);
+    free.map(|id| plan.systems.operator(id).name.clone()).collect()
 }
 
 fn claims_unbounded(reference: &RunLog) -> bool {

@@ -100,6 +100,8 @@ pub struct RunPlan {
     pub trace_from: Nanos,
     /// Whether inputs come at times of their own, with bursts and pauses.
     pub is_uneven: bool,
+    /// Whether the scenario says of any operator how much of its `state_bytes` changes.
+    pub(crate) has_state_changes: bool,
     /// The faults as a scenario would write them, if a swarm has drawn them.
     pub drawn: Option<Drawn>,
     #[doc(hidden)]
@@ -195,6 +197,7 @@ impl RunPlan {
             limits: Limits::of(config),
             trace_from: 0,
             is_uneven: config.pace.spacing().is_none(),
+            has_state_changes: !config.state_changes.is_empty(),
             has_survivable_fault: false,
             link_faults: Vec::new(),
             reorders: false,

@@ -32,6 +32,9 @@ pub struct Conditions {
     /// The operators that restored a large state in no time.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub free_restore: BTreeSet<String>,
+    /// The operators whose incremental checkpoints contain nothing of their `state_bytes`.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub free_checkpoints: BTreeSet<String>,
     /// Whether the tuples retained for replay grow with the stream. If the run is too short to show
     /// that, the strategy's claim decides.
     #[serde(skip_serializing_if = "std::ops::Not::not")]

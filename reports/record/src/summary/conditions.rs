@@ -18,6 +18,7 @@ impl Conditions {
         self.held_back = self.held_back.max(other.held_back);
         self.free_replay.extend(other.free_replay.iter().cloned());
         self.free_restore.extend(other.free_restore.iter().cloned());
+        self.free_checkpoints.extend(other.free_checkpoints.iter().cloned());
         self.unbounded_memory |= other.unbounded_memory;
         self.checkpoints.extend(&other.checkpoints);
         self.losses.extend(&other.losses);

@@ -68,6 +68,7 @@ fn full() -> Vec<Record> {
         held_back: Some(HeldBack { share_ppm: 1, lag_ns: 1 }),
         free_replay: ["count".to_owned()].into(),
         free_restore: ["count".to_owned()].into(),
+        free_checkpoints: ["count".to_owned()].into(),
         unbounded_memory: true,
         checkpoints: [Checkpoints::Changes].into(),
         losses: [Loss::Failover].into(),
