@@ -11,7 +11,7 @@ use aftermath_runner::explore::real_runs::RealRuns;
 use aftermath_terminal::screen::Screen;
 use std::fmt::Display;
 use std::fs::File;
-use std::io::{self, BufRead, BufReader, ErrorKind, Write};
+use std::io::{self, BufRead, BufReader, ErrorKind, IsTerminal, Write};
 use std::path::Path;
 use terminal_size::{Height, Width, terminal_size_of};
 
@@ -62,7 +62,7 @@ impl Output {
         if self.is_json {
             return;
         }
-        self.print_verbatim(&fitted(escaped(text, is_coloured()), terminal_size_of(io::stdout())));
+        self.print_verbatim(&fitted(escaped(text, is_coloured()), stdout_width()));
     }
 
     /// Prints a result for people that no record has. Beside JSON, it goes to stderr.
@@ -157,12 +157,15 @@ pub fn complain(message: &str) {
 
 /// A message as it is shown: escaped, and wrapped to the width of stderr.
 pub fn for_stderr(message: &str) -> String {
-    fitted(escaped(message, false), terminal_size_of(io::stderr()))
+    fitted(
+        escaped(message, false),
+        width(terminal_size_of(io::stderr()), io::stderr().is_terminal()),
+    )
 }
 
 /// Wraps a text if the width is known. Scripts search a pipe for phrases, so it gets whole lines.
-fn fitted(text: String, terminal: Option<(Width, Height)>) -> String {
-    match width(terminal) {
+fn fitted(text: String, width: Option<usize>) -> String {
+    match width {
         Some(width) => Screen { width, colour: false }.fit(&text),
         None => text,
     }
@@ -185,15 +188,21 @@ pub fn check_real_runs(real: &RealRuns) -> Result<(), UsageError> {
 
 /// The width and the colours of stdout.
 pub fn screen() -> Screen {
-    let width = width(terminal_size_of(io::stdout())).unwrap_or(Screen::PIPE.width);
+    let width = stdout_width().unwrap_or(Screen::PIPE.width);
     Screen { width, colour: is_coloured() }
 }
 
-/// The width of a terminal of this size, or else `COLUMNS`.
-fn width(terminal: Option<(Width, Height)>) -> Option<usize> {
+fn stdout_width() -> Option<usize> {
+    width(terminal_size_of(io::stdout()), io::stdout().is_terminal())
+}
+
+/// The width of a terminal of this size, or else `COLUMNS`. A terminal that tells neither, such as
+/// one that `script` opens in CI, has the usual width.
+fn width(size: Option<(Width, Height)>, is_terminal: bool) -> Option<usize> {
     let columns = || std::env::var("COLUMNS").ok()?.parse::<u16>().ok().filter(|width| *width > 0);
-    let width = terminal.map(|(Width(width), _)| width).or_else(columns)?;
-    Some(usize::from(width).max(WIDTH_MIN))
+    let known = size.map(|(Width(width), _)| width).or_else(columns).map(usize::from);
+    let width = known.or(is_terminal.then_some(Screen::PIPE.width))?;
+    Some(width.max(WIDTH_MIN))
 }
 
 /// Whether stdout is to be coloured: it is a terminal, and `NO_COLOR`, `CLICOLOR` and
@@ -215,6 +224,12 @@ pub fn disagree(first: &Disagreement, count: u64) -> Exit {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_terminal_without_a_size_has_a_width() {
+        assert!(width(None, true).is_some());
+        assert_eq!(width(Some((Width(120), Height(24))), true), Some(120));
+    }
 
     #[test]
     fn only_styles_pass_and_only_in_colour() {
