@@ -37,7 +37,7 @@ fn a_bug_on_a_rare_path_is_found_at_its_step_and_replays() {
         printed.contains("crashed after LREM taken, before SADD paid: value 7 lost"),
         "{printed}"
     );
-    assert!(printed.contains("add --role queue"), "{printed}");
+    assert!(printed.contains("with --role queue"), "{printed}");
 
     let records: Vec<Record> = shards.iter().flat_map(|out| records_in(out)).collect();
     // The worker exits after a lost reply or request, and is restarted although its role has no

@@ -131,7 +131,7 @@ pub struct TimedCrash {
 pub struct SweepPlan {
     /// The steps of the swept roles: role by role, each in the order of its program.
     pub steps: Vec<PlannedStep>,
-    /// What no shard of the sweep tries, as clauses: "the 7 steps of db: add --role db".
+    /// What no shard of the sweep tries, as clauses: "3 steps that --step leaves out".
     pub not_tried: Vec<String>,
     /// The number of planned places that get no run, because another run stands for them.
     #[serde(default, skip_serializing_if = "is_zero")]

@@ -180,7 +180,10 @@ impl<'a> ClusterSweeper<'a> {
     /// Says why a case has no trial.
     fn no_steps(&self, case: &str) -> String {
         let args = self.request.args;
-        let why = if !args.steps.is_empty() {
+        let why = if !args.steps.is_empty() && !args.roles.is_empty() {
+            "no step of the chosen nodes has such a name, or the chosen faults apply to none; give \
+             --role once for each role to sweep, and `--limit 1 --all` in place of --step shows the steps"
+        } else if !args.steps.is_empty() {
             "no step has such a name, or the chosen faults apply to none; `--limit 1 --all` in place of \
              --step shows the steps"
         } else if !args.roles.is_empty() || !args.faults.is_empty() {

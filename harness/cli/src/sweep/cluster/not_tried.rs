@@ -16,7 +16,7 @@ pub fn other_roles(steps: &[&Step]) -> Vec<String> {
     let of_roles = steps.chunk_by(|one, next| one.role == next.role);
     let clause = |steps: &[&Step]| {
         let role = &steps[0].role;
-        format!("{} of {role}: add --role {role}", plural(steps.len() as u64, "step"))
+        format!("{} of {role}: sweep them with --role {role}", plural(steps.len() as u64, "step"))
     };
     of_roles.map(clause).collect()
 }

@@ -269,7 +269,7 @@ fn a_backing_service_is_left_out_unless_it_is_named() {
     let points = steady(&operations, &operations).run().points;
     let plan = planned(&points, &default_scope());
     assert!(plan.trials.iter().all(|trial| trial.role == "worker"));
-    assert_eq!(plan.table.not_tried[0], "3 steps of db: add --role db");
+    assert_eq!(plan.table.not_tried[0], "3 steps of db: sweep them with --role db");
 
     let scope = Scope { nodes: ["db1".to_string()].into(), ..default_scope() };
     let plan = planned(&points, &scope);
