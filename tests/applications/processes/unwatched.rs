@@ -63,6 +63,18 @@ fn a_filter_that_writes_only_its_position_and_a_log_holds() {
 
 #[test]
 #[ignore = "gate"]
+fn rejected_inputs_are_not_blamed_on_missing_outputs() {
+    let project = shop_with("");
+    let reject =
+        "        self.send_error(404)\n        return\n        if IS_BUGGY:\n            # Bug 1";
+    project.edit("shop.py", "        if IS_BUGGY:\n            # Bug 1", reject);
+    let ran = project.aftermath(&["sweep", "shop.toml", "--case", "correct"]).exits(2);
+    ran.complains("no input was accepted");
+    ran.complains("404");
+}
+
+#[test]
+#[ignore = "gate"]
 fn discovered_outputs_break_on_a_loss_and_ask_about_a_duplicate() {
     let project = shop_with("");
     let printed = sweep(&project, "buggy", 1);

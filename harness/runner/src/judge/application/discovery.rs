@@ -37,6 +37,17 @@ pub fn outputs(discovery: &Recorded) -> Result<Vec<Output>, String> {
         return Err(format!("cannot discover the outputs of {place}\n  Write them in [outputs]."));
     }
     if outputs.is_empty() {
+        let sent = &discovery.application.sent;
+        let is_any_accepted = sent.iter().any(|sent| sent.acknowledged_ns.is_some());
+        if let Some(why) = sent.iter().find_map(|sent| sent.error.as_ref())
+            && !is_any_accepted
+        {
+            return Err(format!(
+                "no input was accepted; the first was rejected with: {why}\n  Correct the request \
+                 in [inputs].{}",
+                discovery.application.log_endings
+            ));
+        }
         return Err(format!(
             "the scenario has no outputs, and its inputs change no table, stream or call that could \
              be one\n  Add [outputs.NAME] with, say, files = \"out/*.jsonl\", or check that the \
