@@ -20,12 +20,13 @@ pub fn row(row: &Row) -> String {
     if is_beside(row) {
         return "the output as a whole".to_string();
     }
-    // A generated value says nothing about which row is meant, unless it is all that the row has.
-    let mut own = row.iter().filter(|(name, _)| !name.starts_with(INHERITED));
-    let has_nothing_else = own.all(|(_, text)| is_all_generated(text));
-    let cells = row.iter().filter(|(_, text)| has_nothing_else || !is_all_generated(text));
+    // A generated value says nothing about which row is meant.
+    let cells = row.iter().filter(|(_, text)| !is_all_generated(text));
     let cells: Vec<String> =
         cells.map(|(name, text)| format!("{} = {text}", column(name))).collect();
+    if cells.is_empty() {
+        return "one with only generated values".to_string();
+    }
     shorten(cells.join(", "))
 }
 
@@ -93,4 +94,18 @@ pub fn held(count: u64, what: &str) -> String {
         };
     }
     format!("{count} {}", words.join(" "))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_row_is_not_named_by_its_masks() {
+        let of = |cells: [(&str, &str); 2]| {
+            row(&cells.into_iter().map(|(name, text)| (name.into(), text.into())).collect())
+        };
+        assert_eq!(of([("id", "*"), ("member", "ann")]), "member = ann");
+        assert_eq!(of([("id", "*"), ("sent_at", "* *")]), "one with only generated values");
+    }
 }
