@@ -121,7 +121,9 @@ fn keys_of_strategies_are_refused_with_the_reason() {
 #[test]
 fn names_that_there_are_not_are_told_with_the_nearest() {
     let unknown = MINIMAL.replace("queue", "quue");
-    wrong(read(&unknown), &["this program has no service `quue`", "did you mean `queue`?"]);
+    let phrases =
+        ["this program has no service `quue`", "did you mean `queue`?", "your own program"];
+    wrong(read(&unknown), &phrases);
     let variant = MINIMAL.replace("\"queue\"", "\"queue\", variants = [\"saef\"]");
     wrong(read(&variant), &["has no variant `saef`", "did you mean `safe`?"]);
 }

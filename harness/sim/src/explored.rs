@@ -189,7 +189,8 @@ impl fmt::Display for ExploredCase {
             write!(f, "\n{}", example.diagram)?;
         }
         writeln!(f, "\nTo reproduce it, replace `.explore(..)` with:\n  {}", self.reproduction())?;
-        write!(f, "\nOr save this scenario and `replay` it:\n{}", indented(&self.scenario_file()))
+        writeln!(f, "\nOr `replay` this scenario with a program that contains your service")?;
+        write!(f, "(see docs/service-reference.md):\n{}", indented(&self.scenario_file()))
     }
 }
 

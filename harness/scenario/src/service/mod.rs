@@ -404,17 +404,20 @@ fn entry<'r>(settings: &Settings, name: &str, registry: &'r Registry) -> Option<
     let found = registry.service(name);
     if found.is_none() {
         let message = format!("this program has no service `{name}`");
+        let register = "register it with `Registry::with_service` in your own program: see \
+                        docs/service-reference.md";
         let help = match registry.services() {
             [] if !cfg!(unix) => Some(
                 "services run on Linux and macOS only, since their simulated disks need Unix"
                     .to_string(),
             ),
-            [] => Some(
-                "register it with `Registry::with_service` in your own program: see \
-                 docs/service-reference.md"
-                    .to_string(),
-            ),
-            services => suggest(name, services.iter().map(|service| service.name), "it has"),
+            [] => Some(register.to_string()),
+            services => {
+                let known = suggest(name, services.iter().map(|service| service.name), "it has");
+                let known = known.unwrap_or_default();
+                let stop = if known.ends_with('?') { "" } else { "." };
+                Some(format!("{known}{stop} If the service is yours, {register}"))
+            }
         };
         settings.error("service.name", Problem { message, help });
     }
