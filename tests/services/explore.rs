@@ -102,7 +102,9 @@ fn a_failure_comes_shrunk_with_its_diagram_and_its_reproduction() {
     let found = &explored.cases()[0];
     let message = panic_of(|| explored.assert_held());
     assert_eq!((found.example().inputs, found.example().counts.lost), (Some(1), 1), "{message}");
-    for part in ["1 output is missing", "client   relay    printer", "|------->|", "X"] {
+    for part in
+        ["1 output is missing", "client   relay    printer", "|------->|", "X", "from 0 again"]
+    {
         assert!(message.contains(part), "{part}:\n{message}");
     }
     #[rustfmt::skip]

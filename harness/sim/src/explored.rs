@@ -184,6 +184,9 @@ impl fmt::Display for ExploredCase {
                 plural(runs.into(), "run"),
                 if is_smallest { "" } else { "; raise `shrink_runs` to go further" }
             )?;
+            if kept.is_some_and(|kept| kept < all) {
+                writeln!(f, "  the inputs that `only` keeps are numbered from 0 again")?;
+            }
         }
         if !example.diagram.is_empty() {
             write!(f, "\n{}", example.diagram)?;
