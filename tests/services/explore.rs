@@ -122,6 +122,32 @@ fn a_failure_comes_shrunk_with_its_diagram_and_its_reproduction() {
     assert!(timelines.contains("\"messages\":[{"), "{timelines}");
 }
 
+async fn chatter() -> io::Result<()> {
+    loop {
+        send("echo", 0).await?;
+        sleep(ms(10)).await;
+    }
+}
+
+#[test]
+fn the_diagram_reaches_a_duplicate_that_comes_long_after_the_fault() {
+    let system = |system: &mut System| {
+        system.host("relay", |_| relay(false));
+        system.source("client", |input| send("relay", input.id)).sink("printer", print);
+        // These two fill the time until the client tries again.
+        system.host("echo", |_| serve(|_, mut peer| async move { peer.write_u8(1).await }));
+        system.host("noise", |_| chatter());
+    };
+    let scenario = Scenario::service("noisy", system).claims(Guarantee::ExactlyOnce).inputs(3, 25);
+    let exploration = Exploration::runs(50).only(&["process-crash"]).targets(&["relay"]);
+    let explored = scenario.drain_within(ms(1000)).explore(exploration);
+    let text = explored.to_string();
+    let at_ms = explored.cases()[0].example().witnesses[0].at_ns.expect("a duplicate") / 1_000_000;
+    let times = text.lines().filter_map(|line| line.split_once(" ms  |")?.0.trim().parse().ok());
+    assert!(times.max().is_some_and(|last: u64| last + 2 >= at_ms), "{text}");
+    assert!(text.split_once("...\n").is_some_and(|(_, rest)| rest.contains("TCP")), "{text}");
+}
+
 #[test]
 fn the_result_does_not_depend_on_the_number_of_threads() {
     let relays = Scenario::of(relays()).claims(Guarantee::AtMostOnce).inputs(10, 25);

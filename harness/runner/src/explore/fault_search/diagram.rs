@@ -1,9 +1,10 @@
-//! A sequence diagram in plain text: the messages, file operations and marks around each fault.
+//! A sequence diagram in plain text: the messages, file operations and marks around each fault, and
+//! those that led to a wrong output.
 
 use crate::subject::activity::Activity;
 use aftermath_core::hosts::{PacketKind, PointKind};
 use aftermath_core::sorting::sort_by_key;
-use aftermath_record::record::Fault;
+use aftermath_record::record::{Checker, Fault, Record, Witness};
 use aftermath_record::words::clean;
 use aftermath_systems::protocol::{MILLISECOND, Nanos};
 
@@ -26,8 +27,12 @@ enum Shape {
     Fault(char, Vec<usize>),
 }
 
-pub fn draw(activity: &Activity, faults: &[Fault]) -> String {
-    let events = events(activity, faults);
+pub fn draw(activity: &Activity, record: &Record) -> String {
+    let events = events(activity, &record.faults);
+    let is_output = |it: &&Witness| matches!(it.checker, Checker::Duplicate | Checker::WrongValue);
+    let output_ns = record.witnesses.iter().filter(is_output).find_map(|witness| witness.at_ns);
+    let end = output_ns.map_or(0, |at| events.partition_point(|event| event.at <= at));
+    let before_output = end.saturating_sub(2 * AROUND)..end;
     // The client of a service with inputs is on the left, as in the report.
     let mut order: Vec<usize> = (0..activity.hosts.len()).collect();
     if activity.has_source && activity.nodes < order.len() {
@@ -40,10 +45,8 @@ pub fn draw(activity: &Activity, faults: &[Fault]) -> String {
     let mut text = format!("{:12}{}\n", "", names.trim_end());
     let is_fault = |event: &Event| matches!(event.shape, Shape::Fault(..));
     let is_shown = |index: usize| {
-        events[index.saturating_sub(AROUND)..]
-            .iter()
-            .take(index.min(AROUND) + AROUND + 1)
-            .any(is_fault)
+        let near = events[index.saturating_sub(AROUND)..].iter();
+        before_output.contains(&index) || near.take(index.min(AROUND) + AROUND + 1).any(is_fault)
     };
     for (index, event) in events.iter().enumerate() {
         if !is_shown(index) {

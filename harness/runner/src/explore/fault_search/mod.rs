@@ -303,7 +303,7 @@ impl Search<'_> {
         }
         let activity = (record.status != Status::Held && !record.faults.is_empty())
             .then(|| Activity::of(scenario, &case, seed, &self.references).ok());
-        let diagram = activity.flatten().map(|activity| diagram::draw(&activity, &record.faults));
+        let diagram = activity.flatten().map(|activity| diagram::draw(&activity, &record));
         Example { case, record, diagram: diagram.unwrap_or_default(), shrinking }
     }
 }
