@@ -11,8 +11,12 @@ const PERIOD: Duration = Duration::from_secs(10);
 
 /// Makes a search, which calls its argument after each run, and prints its progress meanwhile.
 pub fn shown<T>(label: &str, runs_max: usize, search: impl FnOnce(&(dyn Fn() + Sync)) -> T) -> T {
+    let shown_last = AtomicUsize::new(0);
     watched(PERIOD, search, |runs| {
-        let line = format!("exploring {label}: {} of {runs_max} runs\n", runs.min(runs_max));
+        // The runs that shrink a failure are not counted.
+        let stands_still = runs > 0 && shown_last.swap(runs, Ordering::Relaxed) == runs;
+        let why = if stands_still { "; in a long run, or shrinking a failure" } else { "" };
+        let line = format!("exploring {label}: {} of {runs_max} runs{why}\n", runs.min(runs_max));
         // `cargo test` would hold back what `eprintln!` prints until the test has ended.
         let _ = io::stderr().write_all(line.as_bytes());
     })
