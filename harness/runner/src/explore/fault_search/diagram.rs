@@ -29,7 +29,9 @@ enum Shape {
 
 pub fn draw(activity: &Activity, record: &Record) -> String {
     let events = events(activity, &record.faults);
-    let is_output = |it: &&Witness| matches!(it.checker, Checker::Duplicate | Checker::WrongValue);
+    let is_output = |it: &&Witness| {
+        matches!(it.checker, Checker::Duplicate | Checker::WrongValue | Checker::Unexpected)
+    };
     let output_ns = record.witnesses.iter().filter(is_output).find_map(|witness| witness.at_ns);
     let end = output_ns.map_or(0, |at| events.partition_point(|event| event.at <= at));
     let before_output = end.saturating_sub(2 * AROUND)..end;
