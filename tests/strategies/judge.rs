@@ -109,6 +109,51 @@ fn values_must_be_seen_to_become_right_for_a_claim_that_they_do() {
     assert!(late.reasons[0].contains("before they had to be right again"), "{:?}", late.reasons);
 }
 
+/// Amnesia in a stream of 1 s through one operator, which is called `it`.
+fn forgetting(operator: &str, keys: u32, fault: &str, seed: u64) -> Record {
+    let text = format!(
+        r#"
+strategies = ["amnesia"]
+input = {{ generated = {{ tuples = 400, keys = {keys} }}, rate_per_s = 400 }}
+timing = {{ heartbeat = "10ms", misses = 3, redirect = "5ms" }}
+fault = [{{ {fault} }}]
+[pipeline.operators]
+in = {{ kind = "source" }}
+it = {{ from = "in", {operator} }}
+out = {{ kind = "sink", from = "it" }}
+"#
+    );
+    let scenario = parse(&text, "scenarios/judge.toml");
+    let case = &scenario.cases[0];
+    let reference = reference_of(&case.config, seed, false);
+    judge_logs(&scenario, case, seed, &run_one(&case.config, seed, false), &reference)
+}
+
+#[test]
+fn neither_further_take_overs_nor_an_emptied_window_show_that_values_become_right() {
+    let deposing = "heartbeat-loss = { between = ['it/0/0', 'it/0/1'], probability = '100%' }, \
+                    at = '200ms', for = '760ms'";
+    for (operator, fault) in [
+        ("kind = 'sliding-window', window = '300ms'", deposing),
+        ("kind = 'tumbling-window', window = '5s'", "machine-loss.node = 'it', at = '300ms'"),
+    ] {
+        let record = forgetting(operator, 5, fault, 0);
+        assert_eq!(record.status, Status::Inconclusive, "{operator}");
+        assert!(record.reasons[0].contains("right again"), "{:?}", record.reasons);
+    }
+}
+
+/// The last outputs are mostly of keys that had no earlier input.
+#[test]
+fn right_outputs_of_other_keys_do_not_hide_that_a_sum_stays_wrong() {
+    let loss = "machine-loss.node = 'it', at = '958ms'";
+    let records =
+        (0..12).map(|seed| forgetting("kind = 'sum', partition = 'key'", 600, loss, seed));
+    let classes: Vec<_> = records.map(|record| record.observed.value).collect();
+    assert!(classes.contains(&ValueClass::Diverges), "{classes:?}");
+    assert!(!classes.contains(&ValueClass::Converges), "{classes:?}");
+}
+
 /// No output is due a whole window after the fault, whether the window is beside the sum or behind it.
 #[test]
 fn a_long_window_does_not_hide_that_a_sum_stays_wrong() {

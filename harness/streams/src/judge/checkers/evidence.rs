@@ -12,8 +12,8 @@ use aftermath_judge::status::{AfterHealing, Evidence};
 use aftermath_record::record::{Claimed, Counts, ValueClass};
 use aftermath_record::words;
 
-/// `ends_wrong` is whether the stream ended before wrong values had to be right again, and with another
-/// state than that of the reference run.
+/// `ends_wrong` is whether the stream ended before wrong values had to be right again, and with a wrong
+/// state or wrong last outputs.
 pub fn collect(
     case: &Comparison,
     counts: &Counts,

@@ -143,7 +143,9 @@ pub fn judge_without(case: &Comparison, excuse: Option<Excuse>) -> RunVerdict {
     };
     let excuses = claims::excuses(case, excuse);
     let claimed = claims::claimed(case, &excuses);
-    let ends_wrong = values == value::Values::Untested && !observed.state_same;
+    // The end of the stream empties some windows, so the right state alone shows nothing.
+    let ends_wrong = values == value::Values::Untested
+        && (!observed.state_same || value::are_wrong_to_the_end(case));
     let mut evidence = evidence::collect(case, &counts, ends_wrong, &claimed);
 
     let said = |w: &Witness| Finding::new(w.checker, format!("{}: {}", w.checker, w.subject));

@@ -5,7 +5,8 @@
 //! passed, and before the next take-over, from a restarted machine or a suspected leader that
 //! lives. If the stream ends before an output is due after that, R2 counts instead: values must be
 //! right whatever the lag is. If none is due then either, the outputs cannot show whether values
-//! stay wrong. They do if an operator that never forgets an input ends with a wrong state.
+//! stay wrong. Whatever they show, wrong values stay wrong if an operator that never forgets an input
+//! ends with a wrong state.
 
 use super::{Comparison, state};
 use crate::judge::metrics::recovery::FaultRecovery;
@@ -41,9 +42,21 @@ impl Values {
 pub fn classify(case: &Comparison) -> Values {
     let has_final_states = [case.run, case.reference].iter().all(|run| run.ended == Ended::Drained);
     match of_outputs(case) {
-        Values::Untested if has_final_states && state::is_wrong_for_good(case) => Values::StayWrong,
+        Values::Untested | Values::RightAgain
+            if has_final_states && state::is_wrong_for_good(case) =>
+        {
+            Values::StayWrong
+        }
         values => values,
     }
+}
+
+/// Whether values were still wrong among the last outputs of their kind.
+pub fn are_wrong_to_the_end(case: &Comparison) -> bool {
+    case.ledger.wrong().any(|wrong| {
+        let last_test = case.reference_facts.last_tests.get(&wrong.semantic.kind);
+        last_test.is_none_or(|at| wrong.scheduled >= *at)
+    })
 }
 
 fn of_outputs(case: &Comparison) -> Values {
@@ -120,7 +133,7 @@ fn values_after(case: &Comparison, recovered: Nanos) -> Values {
     };
     let is_tested = |wrong: &Delivery| {
         let last_test = case.reference_facts.last_tests.get(&wrong.semantic.kind);
-        last_test.is_some_and(|at| *at > limit)
+        last_test.is_some_and(|at| again.min(*at) > limit)
     };
     if case.ledger.wrong().any(for_ever) {
         Values::StayWrong
