@@ -206,6 +206,14 @@ fn missed(seed: u64) -> Vec<String> {
     missed
 }
 
+/// These jobs have windows of two intervals, and a recovery that outlasts one.
+#[test]
+#[ignore = "gate"]
+fn a_fault_at_an_earlier_checkpoint_of_a_window_is_tried() {
+    let missed: Vec<String> = [140, 148].into_iter().flat_map(missed).collect();
+    assert!(missed.is_empty(), "{missed:#?}");
+}
+
 #[test]
 #[ignore = "gate"]
 fn no_protocol_point_has_a_loss_or_a_time_that_the_steps_miss() {

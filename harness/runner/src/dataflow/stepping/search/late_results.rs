@@ -75,6 +75,9 @@ impl Search<'_> {
         let Some(worst) = late.into_iter().max_by_key(|step| self.recovery_time(*step)) else {
             return true;
         };
+        let Some(worst) = self.at_earlier_checkpoint(worst, close.period, count) else {
+            return false;
+        };
         let recovery = self.recovery_time(worst);
         // A fault so much earlier misses as many commits, and one a whole interval earlier does not.
         let mut missing = 0;
@@ -93,6 +96,38 @@ impl Search<'_> {
             }
         }
         true
+    }
+
+    /// Repeats a step at the same stage of earlier checkpoints of its window. If a recovery outlasts
+    /// an interval, such a fault still delays the results, and for longer. Returns the step with the
+    /// longest recovery, or `None` if `count` runs in all did not suffice.
+    fn at_earlier_checkpoint(&mut self, last: Step, window: Nanos, count: usize) -> Option<Step> {
+        let interval = self.config.cluster.timing.interval.ns();
+        let mut worst = last;
+        // The results are late after a fault so many checkpoints earlier, and on time after so many.
+        let mut late = 0;
+        let has_missed_a_commit = self.recovery_time(last) > interval / 2;
+        let mut on_time = if has_missed_a_commit { window.div_ceil(interval) } else { 1 };
+        while on_time - late > late / ACCURACY + 1 {
+            // Most jobs recover within a few intervals, so the distance doubles before it is halved.
+            let earlier = (2 * late + 1).min(late.midpoint(on_time));
+            let at = self.moved_back(last.at_ns, earlier * interval);
+            let step = self.slow_step(at, last.checkpoint_phase_ns);
+            if !self.make_new(vec![step], count) {
+                return None;
+            }
+            let recovery = self.recovery_time(step);
+            if recovery <= earlier * interval + interval / 2 {
+                on_time = earlier;
+                continue;
+            }
+            late = earlier;
+            // Of two that end after as many commits, the earlier fault has had more time to spare.
+            if recovery + interval / 2 > self.recovery_time(worst) {
+                worst = step;
+            }
+        }
+        Some(worst)
     }
 
     /// The ends of the last stages of a checkpoint. Of stages that end within a hundredth of the
