@@ -66,26 +66,40 @@ pub fn png(scene: &Scene) -> Result<Vec<u8>, String> {
 
 /// Means of squares of [`SMOOTH`] by [`SMOOTH`] pixels; `width` is that of the result.
 fn averaged(large: &[u8], width: usize) -> Vec<u8> {
-    let mut pixels = vec![[0; 3]; large.len() / 3 / SMOOTH.pow(2)];
-    let row_bytes = 3 * width * SMOOTH;
-    let mut columns = vec![0u16; row_bytes];
-    for (row, band) in pixels.chunks_exact_mut(width).zip(large.chunks_exact(row_bytes * SMOOTH)) {
-        // Whole rows are added first, because that compiles to vector instructions.
-        columns.fill(0);
-        for large_row in band.chunks_exact(row_bytes) {
-            for (sum, channel) in columns.iter_mut().zip(large_row) {
-                *sum += u16::from(*channel);
+    // Most of a figure is white, and a stretch of white pixels takes only one comparison.
+    const STRETCH: usize = 16;
+    const BLANK: [[u8; 3]; STRETCH * SMOOTH] = [[255; 3]; STRETCH * SMOOTH];
+
+    let (large, _) = large.as_chunks::<3>();
+    let large_width = width * SMOOTH;
+    let mut pixels = vec![255; 3 * large.len() / SMOOTH.pow(2)];
+    let rows = pixels.as_chunks_mut::<3>().0.chunks_exact_mut(width);
+    for (row, band) in rows.zip(large.chunks_exact(large_width * SMOOTH)) {
+        for (index, stretch) in row.chunks_mut(STRETCH).enumerate() {
+            let start = index * STRETCH * SMOOTH;
+            let length = stretch.len() * SMOOTH;
+            let parts: [_; SMOOTH] =
+                std::array::from_fn(|line| &band[line * large_width + start..][..length]);
+            if parts.iter().any(|part| **part != BLANK[..length]) {
+                average(parts, stretch);
             }
         }
-        let (columns, _) = columns.as_chunks::<3>();
-        for (pixel, square) in row.iter_mut().zip(columns.as_chunks::<SMOOTH>().0) {
-            *pixel = std::array::from_fn(|channel| {
-                let sum: u16 = square.iter().map(|column| column[channel]).sum();
-                (sum / SMOOTH.pow(2) as u16) as u8
-            });
-        }
     }
-    pixels.into_flattened()
+    pixels
+}
+
+/// Sets each pixel to the mean of its square in `lines`, which lie below one another.
+fn average(lines: [&[[u8; 3]]; SMOOTH], pixels: &mut [[u8; 3]]) {
+    let squares = lines.map(|line| line.as_chunks::<SMOOTH>().0);
+    for (x, pixel) in pixels.iter_mut().enumerate() {
+        let mut sums = [0u16; 3];
+        for large_pixel in squares.iter().flat_map(|line| line[x]) {
+            for (sum, channel) in sums.iter_mut().zip(large_pixel) {
+                *sum += u16::from(channel);
+            }
+        }
+        *pixel = sums.map(|sum| (sum / SMOOTH.pow(2) as u16) as u8);
+    }
 }
 
 fn encode(pixels: &[u8], width: u32, height: u32) -> Result<Vec<u8>, png::EncodingError> {
@@ -200,5 +214,18 @@ mod tests {
         let row = |reds: [u8; 2]| reds.map(|red| [red, 0, 1]).concat();
         let large = [row([1, 1]), row([1, 1]), row([9, 9]), row([7, 7])].concat();
         assert_eq!(averaged(&large, 1), [1, 0, 1, 8, 0, 1]);
+    }
+
+    #[test]
+    fn one_dark_pixel_shows_wherever_it_lies_among_white_ones() {
+        // The width is no multiple of a stretch.
+        let width = 37;
+        for dark in 0..width * SMOOTH.pow(2) {
+            let mut large = vec![255; 3 * width * SMOOTH.pow(2)];
+            large[3 * dark + 2] = 3;
+            let mut expected = vec![255; 3 * width];
+            expected[3 * (dark % (width * SMOOTH) / SMOOTH) + 2] = 192;
+            assert_eq!(averaged(&large, width), expected, "pixel {dark}");
+        }
     }
 }
