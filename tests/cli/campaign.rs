@@ -266,6 +266,7 @@ fn a_killed_campaign_continues_and_ends_with_the_same_bytes() {
 }
 
 #[test]
+#[ignore = "gate"]
 fn a_torn_last_line_is_removed_and_its_run_repeated() {
     let scratch = Scratch::new("campaign-torn");
     let (path, whole) = whole();

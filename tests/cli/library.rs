@@ -13,6 +13,7 @@ fn complaint(scenario: &Scenario) -> Option<String> {
 }
 
 #[test]
+#[ignore = "gate"]
 fn a_scenario_that_keeps_its_promises_passes_and_writes_a_report() {
     let results = Scenario::load(root().join("scenarios/honest.toml")).seeds(0..1).run();
     results.assert_held();

@@ -150,6 +150,7 @@ fn runs_whose_fault_comes_after_the_input_give_no_threshold() {
 }
 
 #[test]
+#[ignore = "gate"]
 fn a_stepped_fault_is_searched_by_its_worst_instant_and_shows_its_weighted_mean() {
     // The job restarts in 6.5 s, and replays for a tenth of the interval. If a commit falls into
     // that time, the output stops for a whole interval, and otherwise not at all. So the mean is

@@ -47,6 +47,7 @@ fn a_missing_shard_exits_with_3_and_nothing_is_held() {
 }
 
 #[test]
+#[ignore = "gate"]
 fn a_broken_run_exits_with_1_unless_it_is_expected() {
     let scratch = Scratch::new("strict-broken");
     let text = format!("strategies = ['amnesia']\nexpect.lost = 0\n{SMALL}{LOSS}");

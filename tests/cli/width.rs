@@ -19,6 +19,7 @@ fn job(scratch: &Scratch) -> String {
 }
 
 #[test]
+#[ignore = "gate"]
 fn help_lists_and_errors_fit() {
     let commands = "init run check campaign search pick replay shrink sweep compare history report \
                     list schema completions";

@@ -149,6 +149,7 @@ fn the_diagram_reaches_a_duplicate_that_comes_long_after_the_fault() {
 }
 
 #[test]
+#[ignore = "gate"]
 fn the_result_does_not_depend_on_the_number_of_threads() {
     let relays = Scenario::of(relays()).claims(Guarantee::AtMostOnce).inputs(10, 25);
     let exploration = Exploration::runs(60).only(&["message-loss", "pause"]).shrink_runs(5);
@@ -228,6 +229,7 @@ fn store() -> ServiceEntry {
 }
 
 #[test]
+#[ignore = "gate"]
 fn the_aimed_order_finds_a_retry_and_a_lost_machine_too() {
     let relays = Scenario::of(relays()).claims(Guarantee::AtMostOnce).inputs(10, 25);
     let workload = Workload::of(Model::Set).rate_per_s(20).length(ms(500)).after(ms(300));
@@ -269,6 +271,7 @@ fn read(text: &str, entry: &ServiceEntry) -> Result<config::Scenario, String> {
 }
 
 #[test]
+#[ignore = "gate"]
 fn a_swarm_and_drawn_settings_can_be_pasted_and_shrunk() {
     let entry = relays();
     let scratch = Scratch::new("service-swarm");

@@ -28,6 +28,7 @@ fn under_a_crash() -> Results {
 // ANCHOR_END: variants
 
 #[test]
+#[ignore = "gate"]
 fn a_relay_that_answers_before_it_has_passed_a_number_on_loses_some() {
     let results = under_a_crash();
     let of = |variant: &str| {

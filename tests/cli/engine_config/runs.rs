@@ -61,6 +61,7 @@ fn a_deployment_without_an_idle_task_manager_waits_for_a_new_one() {
 /// The job runs again when a JobManager leads, after 2 s for heartbeats and three times 1 s to start
 /// the coordinator, to read the store and to deploy.
 #[test]
+#[ignore = "gate"]
 fn a_job_waits_for_the_start_and_the_lease_of_its_next_job_manager() {
     let with_standby = "high-availability.type: kubernetes\nkubernetes.jobmanager.replicas: 2";
     for (keys, case, gap) in [

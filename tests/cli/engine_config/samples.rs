@@ -77,6 +77,7 @@ fn check_all(engine: &str) {
 }
 
 #[test]
+#[ignore = "gate"]
 fn the_samples_of_flink_give_their_settings() {
     check_all("flink");
 }

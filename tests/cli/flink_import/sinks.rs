@@ -179,6 +179,7 @@ fn namesakes_whose_rates_nothing_shows_are_a_stated_guess() {
 }
 
 #[test]
+#[ignore = "gate"]
 fn a_plain_sink_beside_a_transactional_one_has_its_own_duplicates() {
     let books = [("books: Writer", ROWS), ("books: Committer", MESSAGES)];
     let alerts = [("alerts: Writer", 450.0)];

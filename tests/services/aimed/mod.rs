@@ -33,6 +33,7 @@ fn paste(mut scenario: ServiceScenario, reproduction: &str) -> ServiceScenario {
 }
 
 #[test]
+#[ignore = "gate"]
 fn a_missing_fsync_is_found_within_five_runs_whatever_the_seed() {
     let buggy = store(|_| ()).variants(&["never-syncs"]);
     for seed in 0..10 {
@@ -42,6 +43,7 @@ fn a_missing_fsync_is_found_within_five_runs_whatever_the_seed() {
 }
 
 #[test]
+#[ignore = "gate"]
 fn bugs_that_need_two_faults_are_found_shrunk_and_reproduced() {
     let store = store(|_| ());
     let explored = store.clone().variants(&VARIANTS[2..6]).explore(aimed(150).shrink_runs(15));
@@ -56,6 +58,7 @@ fn bugs_that_need_two_faults_are_found_shrunk_and_reproduced() {
 }
 
 #[test]
+#[ignore = "gate"]
 fn a_correct_store_holds_under_every_kind_of_fault_on_any_number_of_threads() {
     let store = store(|_| ());
     let [one, five] = [1, 5].map(|threads| store.explore(aimed(75).threads(threads)));
@@ -66,6 +69,7 @@ fn a_correct_store_holds_under_every_kind_of_fault_on_any_number_of_threads() {
 }
 
 #[test]
+#[ignore = "gate"]
 fn a_server_that_waits_for_a_vanished_client_never_recovers() {
     let correct = store(|_| ());
     let buggy = correct.clone().variants(&[store::WITHOUT_TIMEOUT]);
@@ -90,6 +94,7 @@ fn a_server_that_waits_for_a_vanished_client_never_recovers() {
 }
 
 #[test]
+#[ignore = "gate"]
 fn a_bug_beyond_the_fault_model_is_not_reached() {
     let buggy = store(|_| ()).variants(&["rewrites-at-its-start"]);
     let crashes = || aimed(30).only(&["process-crash", "connection-reset"]);

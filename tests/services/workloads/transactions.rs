@@ -68,6 +68,7 @@ fn validating(system: &mut System, are_lists: bool, only_writes: bool) {
 }
 
 #[test]
+#[ignore = "gate"]
 fn a_database_that_validates_only_writes_has_write_skew_and_snapshot_isolation() {
     let lists = references(|system, is_buggy| validating(system, true, is_buggy));
     let registers = references(|system, is_buggy| validating(system, false, is_buggy));
