@@ -16,7 +16,6 @@ fn refused(ran: Ran, name: &str) {
 }
 
 #[test]
-#[ignore = "gate"]
 fn every_problem_is_told_with_its_place_its_cause_and_what_to_write() {
     let entries = std::fs::read_dir(root().join(FOLDER)).expect("the folder is there");
     let names = entries.map(|entry| entry.expect("it can be read").file_name());
