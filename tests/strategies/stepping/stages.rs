@@ -48,6 +48,29 @@ fn a_transaction_is_oldest_if_a_window_closes_just_after_a_barrier() {
     assert!((8..=10).contains(&row[Quantity::Lost].max), "{:?}", row[Quantity::Lost]);
 }
 
+/// The first window closes just after the steps begin, so the faults before a close lie in the second
+/// one. A single fault at 53,899.27 ms, with checkpoints at the phase 230.27 ms, needs 8.353 s.
+#[test]
+#[ignore = "gate"]
+fn checkpoints_move_with_a_fault_that_goes_to_the_next_window() {
+    let (row, _) = run("seeds = '0..1'
+        strategies = ['checkpoint-rollback']
+        input = { generated = { tuples = 1522, keys = 4 }, rate_per_s = 20 }
+        source.watermark_every = '100ms'
+        sink = { kind = 'transactional', reads = 'every-write' }
+        storage.latency = '8ms'
+        timing = { heartbeat = '400ms', misses = 2, redirect = '2600ms', interval = '1s' }
+        fault = [{ machine-loss.node = 'total', at.stepped_from = '40440ms' }]
+        [pipeline]
+        capacity_per_s.total = 40
+        [pipeline.operators]
+        in = { kind = 'source' }
+        total = { kind = 'tumbling-window', window = '20370ms', from = 'in' }
+        out = { kind = 'sink', from = 'total' }");
+    let worst = row[Quantity::NormalAgain].max as f64 / SECOND;
+    assert!((8.353 / 1.05..=8.5).contains(&worst), "{worst}");
+}
+
 #[test]
 fn too_few_steps_for_all_stages_give_only_the_worst_found() {
     let job = committing("1m", &format!("{STEPPED}, at.steps = 8"));

@@ -85,7 +85,7 @@ impl Search<'_> {
         // A recovery within half an interval has missed no commit.
         while recovery > interval / 2 && in_time - missing > (recovery + missing) / ACCURACY + 1 {
             let earlier = missing.midpoint(in_time);
-            let step = self.slow_step(self.moved_back(worst.at_ns, earlier), phase);
+            let step = self.with_earlier_fault(worst, earlier);
             if !self.make_new(vec![step], count) {
                 return false;
             }
@@ -111,8 +111,7 @@ impl Search<'_> {
         while on_time - late > late / ACCURACY + 1 {
             // Most jobs recover within a few intervals, so the distance doubles before it is halved.
             let earlier = (2 * late + 1).min(late.midpoint(on_time));
-            let at = self.moved_back(last.at_ns, earlier * interval);
-            let step = self.slow_step(at, last.checkpoint_phase_ns);
+            let step = self.with_earlier_fault(last, earlier * interval);
             if !self.make_new(vec![step], count) {
                 return None;
             }
@@ -128,6 +127,15 @@ impl Search<'_> {
             }
         }
         Some(worst)
+    }
+
+    /// Moves the fault of a step back against its checkpoints and its window. A fault that would
+    /// precede the cycle goes to the next window, and the checkpoints move along with it.
+    fn with_earlier_fault(&self, step: Step, by: Nanos) -> Step {
+        let interval = self.config.cluster.timing.interval.ns();
+        let at = self.moved_back(step.at_ns, by);
+        let carried = at + by - step.at_ns;
+        self.slow_step(at, step.checkpoint_phase_ns.map(|phase| (phase + carried) % interval))
     }
 
     /// The ends of the last stages of a checkpoint. Of stages that end within a hundredth of the
