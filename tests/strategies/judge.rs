@@ -143,6 +143,16 @@ fn neither_further_take_overs_nor_an_emptied_window_show_that_values_become_righ
     }
 }
 
+/// The take-overs come every 43 ms until the stream ends, so no whole window must be right.
+#[test]
+fn a_gap_between_take_overs_shows_nothing_unless_an_output_must_be_right_in_it() {
+    let deposing = "heartbeat-loss = { between = ['it/0/0', 'it/0/1'], probability = '100%' }, \
+                    at = '100ms', for = '900ms'";
+    let record = forgetting("kind = 'tumbling-window', window = '20ms'", 1, deposing, 0);
+    assert_eq!(record.status, Status::Inconclusive);
+    assert!(record.reasons[0].contains("right again"), "{:?}", record.reasons);
+}
+
 /// The last outputs are mostly of keys that had no earlier input.
 #[test]
 fn right_outputs_of_other_keys_do_not_hide_that_a_sum_stays_wrong() {

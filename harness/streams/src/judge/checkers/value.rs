@@ -128,16 +128,15 @@ fn values_after(case: &Comparison, recovered: Nanos) -> Values {
     let again = since.filter(|mark| explained(recovered, mark.at));
     let again = again.map(|mark| mark.at).min().unwrap_or(Nanos::MAX);
     let closing = case.windows_closing_after(limit);
-    let for_ever = |wrong: &Delivery| {
-        wrong.scheduled > *closing.get(&wrong.semantic.kind).unwrap_or(&limit) && wrong.at < again
+    let must_be_right = |output: &&Delivery| {
+        output.scheduled > *closing.get(&output.semantic.kind).unwrap_or(&limit)
+            && output.at < again
     };
-    let is_tested = |wrong: &Delivery| {
-        let last_test = case.reference_facts.last_tests.get(&wrong.semantic.kind);
-        last_test.is_some_and(|at| again.min(*at) > limit)
-    };
-    if case.ledger.wrong().any(for_ever) {
+    let tests = case.run.deliveries.iter().filter(must_be_right);
+    let tested_kinds: BTreeSet<u16> = tests.map(|output| output.semantic.kind).collect();
+    if case.ledger.wrong().any(|wrong| must_be_right(&wrong)) {
         Values::StayWrong
-    } else if case.ledger.wrong().all(is_tested) {
+    } else if case.ledger.wrong().all(|wrong| tested_kinds.contains(&wrong.semantic.kind)) {
         Values::RightAgain
     } else {
         Values::Untested
