@@ -80,6 +80,21 @@ fn only_a_strategy_that_replays_asks_for_inputs_and_recomputes() {
 }
 
 #[test]
+fn a_window_with_a_wrong_count_is_shown_beside_the_value_that_was_due() {
+    let job = r#"
+        input = { generated = { tuples = 200, keys = 1 }, rate_per_s = 100 }
+        timing = { heartbeat = "10ms", misses = 3, redirect = "190ms" }
+        fault = [{ machine-loss = { node = "window" }, at = "365ms" }]
+        [pipeline.operators]
+        in = { kind = "source" }
+        window = { kind = "tumbling-window", window = "200ms", from = "in" }
+        out = { kind = "sink", from = "window" }
+    "#;
+    let (_, _, printed) = run("wrong-count", "amnesia", job);
+    assert!(printed.contains(", expected (20, "), "{printed}");
+}
+
+#[test]
 fn outputs_of_a_transactional_sink_are_late_at_their_commit() {
     let job = LOSS.replace(r#"protect = ["count"], "#, "")
         + "sink = { kind = 'transactional', reads = 'every-write' }";

@@ -204,12 +204,17 @@ fn around_first_wrong(scene: &Scene) -> Option<Values> {
     let ledger = &scene.case.ledger;
     let first = ledger.wrong().min_by_key(|output| output.at)?;
     let symbols = &run.plan.systems.workload.symbols;
-    let key = |output: &Delivery| output.payload.key(0).unwrap_or(output.semantic.key);
+    let reference = scene.case.reference.deliveries.iter();
+    let due: BTreeMap<_, _> = reference.map(|output| (output.semantic, &output.payload)).collect();
+    // A first field that is wrong is a part of the value, as the count of a window is.
+    let starts_with_key =
+        due.get(&first.semantic).is_none_or(|due| due.key(0) == first.payload.key(0));
+    let key = |output: &Delivery| {
+        output.payload.key(0).filter(|_| starts_with_key).unwrap_or(output.semantic.key)
+    };
     let is_same = |output: &&Delivery| {
         output.semantic.kind == first.semantic.kind && key(output) == key(first)
     };
-    let reference = scene.case.reference.deliveries.iter().filter(is_same);
-    let due: BTreeMap<_, _> = reference.map(|output| (output.semantic, &output.payload)).collect();
     let came = run.deliveries.iter().filter(is_same).filter(|output| scene.has(output.at));
     let came: Vec<&Delivery> = came.collect();
     let place = came.iter().position(|output| std::ptr::eq(*output, first))?;
