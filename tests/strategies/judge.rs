@@ -153,6 +153,17 @@ fn a_gap_between_take_overs_shows_nothing_unless_an_output_must_be_right_in_it()
     assert!(record.reasons[0].contains("right again"), "{:?}", record.reasons);
 }
 
+/// The last take-over empties the last window. With seed 7, that loses the outputs of three keys,
+/// and the other two have all their inputs after it.
+#[test]
+fn lost_outputs_at_the_end_do_not_show_that_values_become_right() {
+    let deposing = "heartbeat-loss = { between = ['it/0/0', 'it/0/1'], probability = '100%' }, \
+                    at = '100ms', for = '900ms'";
+    let record = forgetting("kind = 'tumbling-window', window = '20ms'", 5, deposing, 7);
+    assert_eq!(record.status, Status::Inconclusive);
+    assert!(record.reasons[0].contains("right again"), "{:?}", record.reasons);
+}
+
 /// The last outputs are mostly of keys that had no earlier input.
 #[test]
 fn right_outputs_of_other_keys_do_not_hide_that_a_sum_stays_wrong() {

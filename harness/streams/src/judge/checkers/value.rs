@@ -51,11 +51,13 @@ pub fn classify(case: &Comparison) -> Values {
     }
 }
 
-/// Whether values were still wrong among the last outputs of their kind.
+/// Whether one of the last outputs of a kind that had wrong values is wrong or lost.
 pub fn are_wrong_to_the_end(case: &Comparison) -> bool {
-    case.ledger.wrong().any(|wrong| {
-        let last_test = case.reference_facts.last_tests.get(&wrong.semantic.kind);
-        last_test.is_none_or(|at| wrong.scheduled >= *at)
+    let kinds: BTreeSet<u16> = case.ledger.wrong().map(|wrong| wrong.semantic.kind).collect();
+    let lost = case.ledger.lost().filter(|lost| kinds.contains(&lost.semantic.kind));
+    case.ledger.wrong().chain(lost).any(|output| {
+        let last_test = case.reference_facts.last_tests.get(&output.semantic.kind);
+        last_test.is_none_or(|at| output.scheduled >= *at)
     })
 }
 
