@@ -53,7 +53,7 @@ fn a_transaction_is_oldest_if_a_window_closes_just_after_a_barrier() {
 #[test]
 #[ignore = "gate"]
 fn checkpoints_move_with_a_fault_that_goes_to_the_next_window() {
-    let (row, _) = run("seeds = '0..1'
+    let job = "seeds = '0..1'
         strategies = ['checkpoint-rollback']
         input = { generated = { tuples = 1522, keys = 4 }, rate_per_s = 20 }
         source.watermark_every = '100ms'
@@ -66,9 +66,13 @@ fn checkpoints_move_with_a_fault_that_goes_to_the_next_window() {
         [pipeline.operators]
         in = { kind = 'source' }
         total = { kind = 'tumbling-window', window = '20370ms', from = 'in' }
-        out = { kind = 'sink', from = 'total' }");
-    let worst = row[Quantity::NormalAgain].max as f64 / SECOND;
-    assert!((8.353 / 1.05..=8.5).contains(&worst), "{worst}");
+        out = { kind = 'sink', from = 'total' }";
+    let with_longer_span = job.replace("'40440ms'", "'40440ms', at.span = '25s'");
+    for job in [job, &with_longer_span] {
+        let (row, _) = run(job);
+        let worst = row[Quantity::NormalAgain].max as f64 / SECOND;
+        assert!((8.353 / 1.02..=8.5).contains(&worst), "{worst} in {job}");
+    }
 }
 
 #[test]

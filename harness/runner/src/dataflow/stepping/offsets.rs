@@ -86,13 +86,13 @@ impl Close {
         (ahead + interval - earlier_closes * self.period) % interval
     }
 
-    /// The phase of checkpoints that puts this close just before a barrier.
-    pub fn barrier_phase(self, run: &CyclePoints) -> Nanos {
+    /// When a checkpoint must start for this close to come just before its barrier, ns.
+    pub fn barrier(self, run: &CyclePoints) -> Nanos {
         let plan = &run.plan;
         let interval = plan.systems.settings.interval;
         // Results at the very barrier may wait for the next commit without counting as late.
         let tolerated = interval / COMMIT_TOLERANCE + 2 * plan.tick_ns + plan.longest_jitter_ns();
-        (self.at_sink + passage_ns(run) + tolerated) % interval
+        self.at_sink + passage_ns(run) + tolerated
     }
 
     /// The phase of checkpoints that makes this close late: the stage that ends at `stage_end` under

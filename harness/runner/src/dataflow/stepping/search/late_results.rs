@@ -60,15 +60,7 @@ impl Search<'_> {
     /// after the earliest fault that misses as many. Returns whether `count` runs in all sufficed.
     pub(super) fn delay_commit(&mut self, close: Close, run: &CyclePoints, count: usize) -> bool {
         let interval = self.config.cluster.timing.interval.ns();
-        let phase = Some(close.barrier_phase(run));
-        let stages = Stages::of(
-            &self.protocol_points(phase),
-            &self.target_nodes(),
-            Some(close),
-            &self.cycle,
-        );
-        let ends = self.last_ends(&stages).into_iter();
-        let late: Vec<Step> = ends.map(|end| self.slow_step(end, phase)).collect();
+        let late = self.steps_after_barrier(close, run);
         if !self.make_new(late.clone(), count) {
             return false;
         }
@@ -85,7 +77,7 @@ impl Search<'_> {
         // A recovery within half an interval has missed no commit.
         while recovery > interval / 2 && in_time - missing > (recovery + missing) / ACCURACY + 1 {
             let earlier = missing.midpoint(in_time);
-            let step = self.with_earlier_fault(worst, earlier);
+            let step = self.with_earlier_fault(worst, earlier, close.period);
             if !self.make_new(vec![step], count) {
                 return false;
             }
@@ -96,6 +88,27 @@ impl Search<'_> {
             }
         }
         true
+    }
+
+    /// The steps at the last stages of a checkpoint whose barrier comes just after a close.
+    fn steps_after_barrier(&self, close: Close, run: &CyclePoints) -> Vec<Step> {
+        let interval = self.config.cluster.timing.interval.ns();
+        let barrier = close.barrier(run);
+        let phase = barrier % interval;
+        let points = self.protocol_points(Some(phase));
+        let stages = Stages::of(&points, &self.target_nodes(), Some(close), &self.cycle);
+        // The stages may be those after another close of the cycle. If the window is no multiple of
+        // the interval, their checkpoint starts so much too late for that close.
+        let too_late = match stages.essential.first() {
+            Some(last) if self.span() >= close.period => {
+                let start = last.after.saturating_sub((last.after + interval - phase) % interval);
+                (start + close.period - barrier % close.period) % close.period
+            }
+            _ => 0,
+        };
+        let phase = (phase + interval - too_late % interval) % interval;
+        let steps = self.last_ends(&stages).into_iter().map(|end| self.slow_step(end, Some(phase)));
+        steps.map(|step| self.with_earlier_fault(step, too_late, close.period)).collect()
     }
 
     /// Repeats a step at the same stage of earlier checkpoints of its window. If a recovery outlasts
@@ -111,7 +124,7 @@ impl Search<'_> {
         while on_time - late > late / ACCURACY + 1 {
             // Most jobs recover within a few intervals, so the distance doubles before it is halved.
             let earlier = (2 * late + 1).min(late.midpoint(on_time));
-            let step = self.with_earlier_fault(last, earlier * interval);
+            let step = self.with_earlier_fault(last, earlier * interval, window);
             if !self.make_new(vec![step], count) {
                 return None;
             }
@@ -130,11 +143,14 @@ impl Search<'_> {
     }
 
     /// Moves the fault of a step back against its checkpoints and its window. A fault that would
-    /// precede the cycle goes to the next window, and the checkpoints move along with it.
-    fn with_earlier_fault(&self, step: Step, by: Nanos) -> Step {
+    /// precede the cycle goes to a later window, and the checkpoints move along with it.
+    fn with_earlier_fault(&self, step: Step, by: Nanos, window: Nanos) -> Step {
         let interval = self.config.cluster.timing.interval.ns();
-        let at = self.moved_back(step.at_ns, by);
-        let carried = at + by - step.at_ns;
+        // Only a move by whole windows keeps the distance to their close.
+        let span = self.span();
+        let stride = if span >= window { span - span % window } else { span };
+        let carried = (self.cycle.start + by).saturating_sub(step.at_ns).next_multiple_of(stride);
+        let at = step.at_ns + carried - by;
         self.slow_step(at, step.checkpoint_phase_ns.map(|phase| (phase + carried) % interval))
     }
 
