@@ -95,6 +95,25 @@ fn a_window_with_a_wrong_count_is_shown_beside_the_value_that_was_due() {
 }
 
 #[test]
+fn windows_of_other_keys_with_the_same_count_are_not_shown_beside_a_wrong_sum() {
+    let job = r#"
+        input = { generated = { tuples = 400, keys = 4 }, rate_per_s = 200 }
+        timing = { heartbeat = "1ms", misses = 3, redirect = "1ms" }
+        fault = [{ machine-loss = { node = "total" }, at = "380ms" }]
+        [pipeline.operators]
+        in = { kind = "source" }
+        total = { kind = "sum", from = "in" }
+        window = { kind = "tumbling-window", window = "20ms", from = "total" }
+        out = { kind = "sink", from = "window" }
+    "#;
+    let (_, timeline, _) = run("wrong-sum", "amnesia", job);
+    let said = timeline.values.expect("a sum is wrong").said;
+    assert!(said.len() > 1);
+    // The windows of one key close at different instants.
+    assert!(said.is_sorted_by(|earlier, later| earlier.at < later.at));
+}
+
+#[test]
 fn outputs_of_a_transactional_sink_are_late_at_their_commit() {
     let job = LOSS.replace(r#"protect = ["count"], "#, "")
         + "sink = { kind = 'transactional', reads = 'every-write' }";

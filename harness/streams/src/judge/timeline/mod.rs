@@ -16,7 +16,7 @@ use aftermath_judge::surplus::{micros, surplus};
 use aftermath_record::record::{Time, ValueClass};
 use aftermath_record::timeline::{Dataflow, Micros, Operator, Phase, Said, Timeline, Values};
 use aftermath_systems::plan::{OperatorRole, Plan};
-use aftermath_systems::protocol::{Nanos, NodeId, SemanticId};
+use aftermath_systems::protocol::{Nanos, NodeId, Payload, SemanticId};
 use std::collections::BTreeMap;
 use std::ops::Range;
 
@@ -206,11 +206,10 @@ fn around_first_wrong(scene: &Scene) -> Option<Values> {
     let symbols = &run.plan.systems.workload.symbols;
     let reference = scene.case.reference.deliveries.iter();
     let due: BTreeMap<_, _> = reference.map(|output| (output.semantic, &output.payload)).collect();
-    // A first field that is wrong is a part of the value, as the count of a window is.
-    let starts_with_key =
-        due.get(&first.semantic).is_none_or(|due| due.key(0) == first.payload.key(0));
-    let key = |output: &Delivery| {
-        output.payload.key(0).filter(|_| starts_with_key).unwrap_or(output.semantic.key)
+    // The first field of a record need not be its key: for a window it is the count.
+    let key = |output: &Delivery| match output.payload {
+        Payload::Pair { key, .. } => key,
+        Payload::Record(_) | Payload::End => output.semantic.key,
     };
     let is_same = |output: &&Delivery| {
         output.semantic.kind == first.semantic.kind && key(output) == key(first)
