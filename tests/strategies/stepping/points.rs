@@ -206,11 +206,12 @@ fn missed(seed: u64) -> Vec<String> {
     missed
 }
 
-/// These jobs have windows of two intervals, and a recovery that outlasts one.
+/// These jobs have windows of two intervals, and a recovery that outlasts one. In the last job, it
+/// does so only after a fault at the end of a checkpoint's saving.
 #[test]
 #[ignore = "gate"]
 fn a_fault_at_an_earlier_checkpoint_of_a_window_is_tried() {
-    let missed: Vec<String> = [140, 148].into_iter().flat_map(missed).collect();
+    let missed: Vec<String> = [140, 148, 356].into_iter().flat_map(missed).collect();
     assert!(missed.is_empty(), "{missed:#?}");
 }
 

@@ -64,10 +64,14 @@ impl Search<'_> {
         if !self.make_new(late.clone(), count) {
             return false;
         }
-        let Some(worst) = late.into_iter().max_by_key(|step| self.recovery_time(*step)) else {
+        let Some(&worst) = late.iter().max_by_key(|step| self.recovery_time(**step)) else {
             return true;
         };
-        let Some(worst) = self.at_earlier_checkpoint(worst, close.period, count) else {
+        // A later stage has a longer replay, so it may miss a commit that the worst one reaches.
+        let later = late.into_iter().filter(|step| step.at_ns > worst.at_ns);
+        let later: Vec<Step> =
+            later.filter(|step| self.recovery_time(*step) > interval / 2).collect();
+        let Some(worst) = self.at_earlier_checkpoint(worst, &later, close.period, count) else {
             return false;
         };
         let recovery = self.recovery_time(worst);
@@ -112,9 +116,16 @@ impl Search<'_> {
     }
 
     /// Repeats a step at the same stage of earlier checkpoints of its window. If a recovery outlasts
-    /// an interval, such a fault still delays the results, and for longer. Returns the step with the
-    /// longest recovery, or `None` if `count` runs in all did not suffice.
-    fn at_earlier_checkpoint(&mut self, last: Step, window: Nanos, count: usize) -> Option<Step> {
+    /// an interval, such a fault still delays the results, and for longer. Where it does not, the
+    /// `later_stages` are tried. Returns the step with the longest recovery, or `None` if `count`
+    /// runs in all did not suffice.
+    fn at_earlier_checkpoint(
+        &mut self,
+        last: Step,
+        later_stages: &[Step],
+        window: Nanos,
+        count: usize,
+    ) -> Option<Step> {
         let interval = self.config.cluster.timing.interval.ns();
         let mut worst = last;
         // The results are late after a fault so many checkpoints earlier, and on time after so many.
@@ -124,18 +135,24 @@ impl Search<'_> {
         while on_time - late > late / ACCURACY + 1 {
             // Most jobs recover within a few intervals, so the distance doubles before it is halved.
             let earlier = (2 * late + 1).min(late.midpoint(on_time));
-            let step = self.with_earlier_fault(last, earlier * interval, window);
-            if !self.make_new(vec![step], count) {
-                return None;
+            let mut delaying = None;
+            for stage in [last].iter().chain(later_stages) {
+                let step = self.with_earlier_fault(*stage, earlier * interval, window);
+                if !self.make_new(vec![step], count) {
+                    return None;
+                }
+                if self.recovery_time(step) > earlier * interval + interval / 2 {
+                    delaying = Some(step);
+                    break;
+                }
             }
-            let recovery = self.recovery_time(step);
-            if recovery <= earlier * interval + interval / 2 {
+            let Some(step) = delaying else {
                 on_time = earlier;
                 continue;
-            }
+            };
             late = earlier;
             // Of two that end after as many commits, the earlier fault has had more time to spare.
-            if recovery + interval / 2 > self.recovery_time(worst) {
+            if self.recovery_time(step) + interval / 2 > self.recovery_time(worst) {
                 worst = step;
             }
         }
