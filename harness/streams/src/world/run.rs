@@ -9,7 +9,7 @@ use aftermath_core::sorting::sort_by_key;
 use aftermath_judge::outputs::Delivery;
 use aftermath_systems::claim::FaultKind;
 use aftermath_systems::operator::Digest;
-use aftermath_systems::protocol::{InstanceId, Nanos, NodeId};
+use aftermath_systems::protocol::{InstanceId, MILLISECOND, Nanos, NodeId};
 use std::hash::Hasher;
 use std::ops::Range;
 use std::rc::Rc;
@@ -282,9 +282,21 @@ impl RunLog {
         let systems = &self.plan.systems;
         let replicas = systems.instance(instance).replicas.iter();
         let nodes = replicas.chain(systems.coordinators(instance));
-        let later = nodes.map(|node| self.nodes[node.index()].log.marks_within(from, Nanos::MAX));
-        let first = later.filter_map(|marks| marks.iter().find(|mark| mark.name == name));
-        first.map(|mark| mark.at).min()
+        let first_until = |until: Nanos| {
+            let logs = nodes.clone().map(|node| &self.nodes[node.index()].log);
+            let later = logs.map(|log| log.marks_within(from, until));
+            let first = later.filter_map(|marks| marks.iter().find(|mark| mark.name == name));
+            first.map(|mark| mark.at).min()
+        };
+        // The search widens, so that it does not read all marks of a node that never gets there.
+        let mut reach = MILLISECOND;
+        while from.saturating_add(reach) < self.length_ns {
+            if let Some(at) = first_until(from + reach) {
+                return Some(at);
+            }
+            reach = reach.saturating_mul(8);
+        }
+        first_until(Nanos::MAX)
     }
 
     /// The first time after a fault at `hit` that a replica of `instance` was activated or
