@@ -3,7 +3,7 @@
 
 use super::Release;
 use super::files_7a4027f5::engine_settings;
-use super::kept::{assert_kept, assert_report_keeps};
+use super::kept::{assert_kept, assert_report_keeps, verdicts_and_counts};
 use super::kept::{assert_run_folders_are_reported, read_every_file_whole};
 use super::reruns::rerun_for_fields;
 use serde_json::{Value, json};
@@ -25,43 +25,7 @@ fn scenarios_load() {
 #[test]
 #[cfg(all(feature = "real", target_os = "linux"))]
 fn copies_of_the_built_in_recipes_load() {
-    let release = release();
-    let recipes = crate::support::files_of(&release.0.at("recipes"));
-    assert_eq!(recipes.len(), 8);
-    let servers = recipes.iter().map(|(file, _)| {
-        format!("servers.{} = {{ use = 'recipes/{file}' }}\n", file.trim_end_matches(".toml"))
-    });
-    let application = "nodes = [{ role = 'worker', start = 'true' }]\n\
-                       inputs.orders = { command = 'true', count = 1 }\n\
-                       outputs.orders = { command = 'true' }\n";
-    release.0.write("all.toml", servers.collect::<String>() + application);
-    release.run("run all.toml --seeds 0..0").exits(4);
-
-    // The command would also have exited with 4 if it had not read the recipes.
-    release.replace("recipes/valkey.toml", "\nport =", "\nunknown_key =");
-    release.run("run all.toml --seeds 0..0").exits(2).complains("unknown_key");
-}
-
-/// The verdict and the counts of each run, also of each output of an application.
-fn verdicts_and_counts(records: &[Value]) -> Value {
-    let of = |result: &Value| {
-        json!({
-            "claimed": result["claimed"],
-            "observed": result["observed"],
-            "counts": result["counts"],
-        })
-    };
-    let runs = records.iter().map(|record| {
-        let outputs = record["history"]["application"]["outputs"].as_array();
-        json!({
-            "case": record["case"],
-            "instant": record["step"]["at_ns"],
-            "status": record["status"],
-            "run": of(record),
-            "outputs": outputs.into_iter().flatten().map(of).collect::<Value>(),
-        })
-    });
-    runs.collect()
+    assert_eq!(release().load_recipes(), 8);
 }
 
 #[test]
@@ -149,47 +113,24 @@ fn every_name_is_still_listed() {
 /// them they fail, and show aftermath's own error.
 #[cfg(all(feature = "real", target_os = "linux", target_env = "gnu", target_arch = "x86_64"))]
 mod in_virtual_time {
-    use super::super::kept::{assert_campaign_is_refused_and_kept, assert_kept};
+    use super::super::Release;
+    use super::super::applications::{assert_no_secret, assert_run_is_kept};
+    use super::super::applications::{replay_findings, replayed_record};
+    use super::super::kept::assert_campaign_is_refused_and_kept;
     use super::super::reruns::rerun_for_fields;
-    use super::super::{Release, files_below};
-    use super::{release, verdicts_and_counts};
-    use crate::support::Ran;
-    use serde_json::{Value, json};
+    use super::release;
     use std::fs;
-
-    /// The token of `own/app.toml`.
-    const SECRET: &str = "NOT-TO-BE-COPIED";
-
-    /// Asserts that a command has neither printed the token, nor written it to the folder `new`.
-    fn assert_no_secret(release: &Release, ran: &Ran) {
-        assert!(!ran.stdout.contains(SECRET) && !ran.stderr.contains(SECRET), "{ran:?}");
-        for file in files_below(&release.0.path().join("new")) {
-            let bytes = fs::read(&file).unwrap();
-            assert!(!String::from_utf8_lossy(&bytes).contains(SECRET), "{}", file.display());
-        }
-    }
-
-    /// Repeats the `run` that wrote a folder, and compares its verdicts and counts.
-    fn assert_run_is_kept(stored: &str) {
-        let release = release();
-        let ran = rerun_for_fields(&release, stored);
-        let [old, new] = [stored, "new"].map(|folder| {
-            verdicts_and_counts(&release.json_lines(&format!("{folder}/records.jsonl")))
-        });
-        assert_kept(&old, &new, stored);
-        assert_no_secret(&release, &ran);
-    }
 
     #[test]
     #[ignore = "gate"]
     fn an_application_keeps_its_verdicts_and_counts() {
-        assert_run_is_kept("records/application");
+        assert_run_is_kept(&release(), "records/application");
     }
 
     #[test]
     #[ignore = "gate"]
     fn a_copied_recipe_starts_redis_with_its_schema_file() {
-        assert_run_is_kept("records/redis");
+        assert_run_is_kept(&release(), "records/redis");
     }
 
     #[test]
@@ -206,43 +147,10 @@ mod in_virtual_time {
         assert_no_secret(&release, &ran);
     }
 
-    /// The steps at which the faults of a run struck, and the anomalies that followed.
-    fn finding(record: &Value) -> Value {
-        let history = &record["history"];
-        let faults = history["steps"]["faults"].as_array().unwrap().iter();
-        let anomalies = history["anomalies"].as_array().unwrap().iter();
-        json!({
-            "steps": faults.map(|it| json!([it["step"], it["nth"]])).collect::<Value>(),
-            "anomalies": anomalies.map(|it| json!([it["output"], it["kind"]])).collect::<Value>(),
-        })
-    }
-
-    /// The record of the run that `replay --out new` has made.
-    fn replayed_record(release: &Release) -> Value {
-        let files = files_below(&release.0.path().join("new/runs"));
-        let file = files.iter().find(|file| file.ends_with("record.json")).unwrap();
-        serde_json::from_slice(&fs::read(file).unwrap()).unwrap()
-    }
-
-    /// Replays each finding of a stored sweep, and returns their number.
-    fn replay_findings(folder: &str) -> usize {
-        let mut broken = release().json_lines(&format!("{folder}/records.jsonl"));
-        broken.retain(|record| record["status"] == "broken");
-        for old in &broken {
-            let release = release();
-            let replay = old["replay"].as_str().unwrap().strip_prefix("aftermath ").unwrap();
-            assert!(replay.contains(&format!("{folder}/points/")), "{replay}");
-            let ran = release.run(&format!("{replay} --out new")).exits(1);
-            assert_eq!(finding(old), finding(&replayed_record(&release)), "{replay}");
-            assert_no_secret(&release, &ran);
-        }
-        broken.len()
-    }
-
     #[test]
     #[ignore = "gate"]
     fn the_findings_of_a_sweep_break_with_the_same_anomalies() {
-        assert_eq!(replay_findings("records/sweep"), 3);
+        assert_eq!(replay_findings(release, "records/sweep"), 3);
     }
 
     /// The worker fails on a request that lacks the real token, so this finding repeats only if
@@ -250,7 +158,7 @@ mod in_virtual_time {
     #[test]
     #[ignore = "gate"]
     fn a_finding_reads_its_secret_from_the_original_scenario() {
-        assert_eq!(replay_findings("records/secret"), 1);
+        assert_eq!(replay_findings(release, "records/secret"), 1);
     }
 
     fn assert_archive_loses_writes(release: &Release, archive: &str) {

@@ -109,3 +109,25 @@ pub fn assert_campaign_is_refused_and_kept(release: &Release, resume: &str) {
 fn contents_below(folder: &Path) -> BTreeMap<PathBuf, Vec<u8>> {
     files_below(folder).into_iter().map(|file| (file.clone(), fs::read(file).unwrap())).collect()
 }
+
+/// The verdict and the counts of each run, also of each output of an application.
+pub fn verdicts_and_counts(records: &[Value]) -> Value {
+    let of = |result: &Value| {
+        json!({
+            "claimed": result["claimed"],
+            "observed": result["observed"],
+            "counts": result["counts"],
+        })
+    };
+    let runs = records.iter().map(|record| {
+        let outputs = record["history"]["application"]["outputs"].as_array();
+        json!({
+            "case": record["case"],
+            "instant": record["step"]["at_ns"],
+            "status": record["status"],
+            "run": of(record),
+            "outputs": outputs.into_iter().flatten().map(of).collect::<Value>(),
+        })
+    });
+    runs.collect()
+}

@@ -2,7 +2,10 @@
 //! if a test here fails, fix aftermath and not the fixture. Their Rust files are compiled into this
 //! test program, and are exempt from rustfmt, lints and `tidy`.
 
+#[cfg(all(feature = "real", target_os = "linux", target_env = "gnu", target_arch = "x86_64"))]
+mod applications;
 mod files_26e94f0;
+mod files_2f82e5d7;
 mod files_3457ea28;
 mod files_7a4027f5;
 mod files_ab02119;
@@ -98,6 +101,29 @@ impl Release {
         files.len()
     }
 
+    /// Asserts that a scenario can use each file in `recipes/`, and returns their number.
+    #[cfg(all(feature = "real", target_os = "linux"))]
+    fn load_recipes(&self) -> usize {
+        let recipes = crate::support::files_of(&self.0.at("recipes"));
+        let servers = recipes.iter().map(|(file, _)| {
+            format!("servers.{} = {{ use = 'recipes/{file}' }}\n", file.trim_end_matches(".toml"))
+        });
+        let application = "nodes = [{ role = 'worker', start = 'true' }]\n\
+                           inputs.orders = { command = 'true', count = 1 }\n\
+                           outputs.orders = { command = 'true' }\n";
+        self.0.write("all.toml", servers.collect::<String>() + application);
+        self.run("run all.toml --seeds 0..0").exits(4);
+
+        // The command would also have exited with 4 if it had not read the recipes.
+        self.replace(
+            &format!("recipes/{}", recipes[recipes.len() - 1].0),
+            "\nport =",
+            "\nunknown_key =",
+        );
+        self.run("run all.toml --seeds 0..0").exits(2).complains("unknown_key");
+        recipes.len()
+    }
+
     /// Asserts that `list` prints every name of `names.txt`, and returns the number of lists.
     #[cfg(all(feature = "real", feature = "models", target_os = "linux"))]
     fn find_names_in_lists(&self) -> usize {
@@ -132,8 +158,14 @@ fn files_below(path: &Path) -> Vec<PathBuf> {
 
 #[test]
 fn every_released_command_has_its_flags() {
-    let releases =
-        [("ab02119", 11), ("26e94f0", 12), ("f5b96282", 15), ("7a4027f5", 11), ("3457ea28", 8)];
+    let releases = [
+        ("ab02119", 11),
+        ("26e94f0", 12),
+        ("f5b96282", 15),
+        ("7a4027f5", 11),
+        ("3457ea28", 8),
+        ("2f82e5d7", 10),
+    ];
     for (commit, commands) in releases {
         let release = Release::copy(commit);
         let list = release.read("commands.txt");

@@ -56,6 +56,11 @@ mod of_7a4027f5;
 #[path = "3457ea28/programs/mod.rs"]
 mod of_3457ea28;
 
+#[rustfmt::skip]
+#[allow(deprecated, unused, clippy::all)]
+#[path = "2f82e5d7/programs/mod.rs"]
+mod of_2f82e5d7;
+
 fn after_machine_loss(strategy: StrategyEntry) -> Status {
     let scratch = Scratch::new("released-strategy");
     let fault = "[[fault]]\nmachine-loss = { node = 'count' }\nat = '150ms'\n";
