@@ -57,3 +57,25 @@ fn a_scenario_may_name_its_version() {
         release.run("run s.toml").exits(2).complains("s.toml:1:18");
     }
 }
+
+#[test]
+#[cfg(all(feature = "real", target_os = "linux", target_env = "gnu", target_arch = "x86_64"))]
+#[ignore = "gate"]
+fn charges_are_written_with_a_version_and_a_newer_one_is_rejected() {
+    const FILE: &str = "new/runs/charged/base/0/charges.json";
+    let release = Release::copy("2f82e5d7");
+    release.run("run own/charged.toml --out new").exits(0);
+    assert_eq!(release.json_lines(FILE)[0]["format_version"], 1);
+
+    let replay = format!("replay own/charged.toml --seed 0 --charges {FILE}");
+    release.0.write(FILE, format!("\u{feff}{}\r\n", release.read(FILE)));
+    release.run(&replay).exits(0);
+
+    release.0.write(FILE, r#"{"run":"of another shape","format_version":2}"#);
+    let ran = release.run(&replay).exits(2);
+    ran.complains(FILE).complains("format version 2").complains("upgrade aftermath");
+    for invalid in ["0", "-1", "\"1\"", "1.5"] {
+        release.0.write(FILE, format!(r#"{{"format_version":{invalid},"run":[],"reference":[]}}"#));
+        release.run(&replay).exits(2).complains(FILE);
+    }
+}

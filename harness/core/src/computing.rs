@@ -43,6 +43,9 @@ impl From<Charge> for [u64; 3] {
 /// The file in the folder of a run that has its [`EarlierCharges`].
 pub const CHARGES_FILE: &str = "charges.json";
 
+/// The version of [`CHARGES_FILE`]. A file without a version has version 1.
+pub const CHARGES_FORMAT_VERSION: u64 = 1;
+
 /// What it takes to repeat a run.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct EarlierCharges {
@@ -52,6 +55,18 @@ pub struct EarlierCharges {
 }
 
 impl EarlierCharges {
+    /// The content of [`CHARGES_FILE`].
+    pub fn to_json(&self) -> Vec<u8> {
+        #[derive(Serialize)]
+        struct Versioned<'a> {
+            format_version: u64,
+            #[serde(flatten)]
+            charges: &'a EarlierCharges,
+        }
+        let file = Versioned { format_version: CHARGES_FORMAT_VERSION, charges: self };
+        serde_json::to_vec(&file).expect("charges are numbers")
+    }
+
     /// Whether no charge is longer than an hour. Far longer ones would overflow the virtual clock.
     pub fn is_plausible(&self) -> bool {
         const LONGEST_NS: Nanos = 3_600_000_000_000;

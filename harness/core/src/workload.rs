@@ -186,8 +186,7 @@ impl Recorded {
         if self.usage.is_charged() {
             let charges =
                 EarlierCharges { run: self.usage.charges.clone(), reference: reference.to_vec() };
-            let json = serde_json::to_vec(&charges).expect("charges are numbers");
-            self.logs.push((CHARGES_FILE.to_string(), json));
+            self.logs.push((CHARGES_FILE.to_string(), charges.to_json()));
         }
     }
 }

@@ -1,9 +1,12 @@
 //! `--charges`: repeats a run in which computing was charged.
 
 use super::output::{UsageError, harmless, wrong};
-use aftermath_core::computing::{CHARGES_FILE, EarlierCharges};
+use aftermath_core::computing::{CHARGES_FILE, CHARGES_FORMAT_VERSION, EarlierCharges};
 use aftermath_scenario::config::Scenario;
+use serde::Deserialize;
+use std::fmt::Display;
 use std::fs;
+use std::num::NonZeroU64;
 use std::path::Path;
 use std::sync::Arc;
 
@@ -20,16 +23,40 @@ pub fn apply(file: &Path, scenario: &mut Scenario) -> Result<(), UsageError> {
         return Err(failed(format!("{path} has no [computing] in virtual time; omit the option")));
     }
     drop(clusters);
-    let hint = format!("name the {CHARGES_FILE} in the folder of a run");
-    let bytes = fs::read(file).map_err(|error| failed(format!("{error}; {hint}")))?;
-    let charges = serde_json::from_slice::<EarlierCharges>(&bytes);
-    let charges = charges.map_err(|error| failed(format!("{error}; {hint}")))?;
-    if !charges.is_plausible() {
-        return Err(failed(format!("no run has such charges; {hint}")));
-    }
-    let charges = Arc::new(charges);
+    let charges = Arc::new(read(file).map_err(failed)?);
     for case in &mut scenario.services {
         case.config.charges = Arc::clone(&charges);
     }
     Ok(())
+}
+
+/// The version of a file. It is read first, because a newer format may have other fields.
+#[derive(Deserialize)]
+#[serde(expecting = "an object with the charges of a run")]
+struct ChargesVersion {
+    format_version: Option<NonZeroU64>,
+}
+
+fn read(file: &Path) -> Result<EarlierCharges, String> {
+    let bytes = fs::read(file).map_err(with_hint)?;
+    // Editors on Windows put a byte order mark in front.
+    let json = bytes.strip_prefix("\u{feff}".as_bytes()).unwrap_or(&bytes);
+    let ChargesVersion { format_version } = serde_json::from_slice(json).map_err(with_hint)?;
+    if let Some(version) = format_version
+        && version.get() > CHARGES_FORMAT_VERSION
+    {
+        return Err(format!(
+            "the file has format version {version}, but this program reads version \
+             {CHARGES_FORMAT_VERSION}; upgrade aftermath to replay this run"
+        ));
+    }
+    let charges: EarlierCharges = serde_json::from_slice(json).map_err(with_hint)?;
+    if !charges.is_plausible() {
+        return Err(with_hint("no run has such charges"));
+    }
+    Ok(charges)
+}
+
+fn with_hint(error: impl Display) -> String {
+    format!("{error}; name the {CHARGES_FILE} in the folder of a run")
 }
