@@ -104,11 +104,13 @@ impl Machine {
 
     /// Charges a tuple that is about to be sent.
     pub(super) fn take_credit(&mut self, now: Nanos, lane: Lane, tuple: &Tuple, cause: Cause) {
-        self.credits.windows.entry(lane).or_default().sent += 1;
+        let window = self.credits.windows.entry(lane).or_default();
+        window.sent += 1;
+        let is_used_up = window.sent - window.returned >= self.plan.credits;
         if cause == Cause::Tuple {
             self.credits.receivers.insert(lane.0, lane.1);
         }
-        self.credits.blocked |= self.is_exhausted(lane.0);
+        self.credits.blocked |= is_used_up && self.is_exhausted(lane.0);
         if self.is_source() {
             // A source works off its backlog with one event for each input, which is no livelock.
             self.handlers_now = 0;
@@ -133,7 +135,9 @@ impl Machine {
             window.returned = total;
             self.log.flow.credited_at = now;
         }
-        self.review_block(now);
+        if self.credits.blocked {
+            self.review_block(now);
+        }
     }
 
     /// The strategy may send to other replicas now. If it does not expose its ports, its next tuple
