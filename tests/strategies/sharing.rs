@@ -1,19 +1,21 @@
 //! Sharing a reference run, or the time before the first fault, changes no record.
 
 use crate::support::effort::seed_range;
-use crate::support::{SMALL, load, parse};
+use crate::support::{SMALL, campaign, load, parse, reference_of};
 use aftermath_core::seed::Seed;
 use aftermath_record::record::Record;
 use aftermath_runner::dataflow::drawn::drawn_case;
 use aftermath_runner::dataflow::judge::record::{Context, record};
 use aftermath_runner::dataflow::plan::RunPlan;
-use aftermath_runner::dataflow::sharing::{SharedReference, key};
+use aftermath_runner::dataflow::sharing::{PhasedReference, SharedReference, key};
+use aftermath_runner::dataflow::stepping::PlacedCase;
 use aftermath_runner::dataflow::subject::StrategySubject;
 use aftermath_runner::dataflow::world::run::run;
 use aftermath_runner::explore::campaign::Campaign;
 use aftermath_runner::judge::record::RunId;
 use aftermath_scenario::config::{Case, RunConfig, Scenario, Worlds};
 use aftermath_scenario::sections::Reads;
+use aftermath_scenario::values::Time;
 use aftermath_systems::strategies::{StrategyEntry, passive_standby};
 use std::hint::black_box;
 use std::rc::Rc;
@@ -104,4 +106,83 @@ fn only_the_reader_and_the_faults_are_left_out_of_the_key() {
         ..plain.strategy
     };
     assert_ne!(key(RunConfig { strategy, ..plain }), key(RunConfig { strategy, ..idempotent }));
+}
+
+/// Moves the heartbeats of a reference run to evenly spread phases, and compares each result with a
+/// whole simulation. Returns the number of phases that needed none.
+fn phases_without_simulation(config: &RunConfig, seed: u64, phases: u64) -> u64 {
+    let (_, Some(mut phased)) = PhasedReference::record(config, Seed(seed)) else { return 0 };
+    let mut config = config.clone();
+    let mut count = 0;
+    for nth in 0..phases {
+        let phase = config.cluster.timing.heartbeat.ns() * nth / phases;
+        let Some(moved) = phased.at_phase(phase) else { continue };
+        config.cluster.timing.phases.heartbeat = Some(Time(phase));
+        let (moved, whole) = (&moved.log, reference_of(&config, seed, false));
+        let place = format!("seed {seed}, phase {phase}");
+        assert_eq!((moved.hash, moved.length_ns), (whole.hash, whole.length_ns), "{place}");
+        assert!(moved.nodes == whole.nodes && moved.deliveries == whole.deliveries, "{place}");
+        count += 1;
+    }
+    count
+}
+
+/// `AFTERMATH_SEEDS` gives more jobs.
+#[test]
+fn random_jobs_have_the_same_reference_run_with_moved_heartbeats() {
+    let scenario = load("scenarios/explore.toml");
+    let cases = scenario.cases.iter().filter(|case| case.strategy.contains("checkpoint-rollback"));
+    let cases: Vec<_> = cases.collect();
+    let mut count = 0;
+    for seed in seed_range(12) {
+        let case = drawn_case(cases[seed as usize % cases.len()], seed);
+        count += phases_without_simulation(&case.config, seed, 3);
+    }
+    assert!(count > 0, "no job took the shortcut");
+}
+
+/// A job whose messages all leave at whole milliseconds, with these further lines.
+fn coordinated_job(lines: &str) -> Scenario {
+    let job = "seeds = '0..1'
+        strategies = ['checkpoint-rollback']
+        pipeline.name = 'keyed-count'
+        input = { generated = { tuples = 100, keys = 5 }, rate_per_s = 100 }
+        storage.latency = '1ms'
+        storage.bandwidth_bytes_per_s = 0
+        timing.heartbeat = '10ms'
+        timing.interval = '100ms'
+        timing.phases = { checkpoint = '0ms', tuple = '5ms' }";
+    parse(&format!("{job}\n{lines}"), "phases.toml")
+}
+
+#[test]
+fn heartbeats_are_not_moved_where_the_job_might_notice() {
+    let count = |lines| phases_without_simulation(&coordinated_job(lines).cases[0].config, 0, 10);
+    // At some phases, a heartbeat arrives together with its sender's report of a checkpoint.
+    assert!((5..10).contains(&count("")), "{}", count(""));
+    assert_eq!(count("network.jitter = '1ms'"), 0);
+    assert_eq!(count("strategy.coordinators = 2"), 0);
+    let scenario = scenario();
+    let standby = scenario.cases.iter().find(|case| case.strategy == "passive-standby").unwrap();
+    assert_eq!(phases_without_simulation(&standby.config, 0, 10), 0);
+}
+
+#[test]
+fn the_steps_of_a_fault_have_the_records_of_their_single_runs() {
+    let scenario = coordinated_job(
+        "network.credits = 20
+        sink.kind = 'transactional'
+        fault = [{ pause.node = 'count', at.stepped_from = '200ms', for = '300ms' }]",
+    );
+    let case = &scenario.cases[0];
+    assert!(phases_without_simulation(&case.config, 0, 3) > 0);
+    let records = campaign(&scenario).records;
+    assert_eq!(records.len(), 42);
+    for record in records {
+        let placed = PlacedCase::at(case, record.step.unwrap());
+        let id = RunId { seed: 0, stratum: record.run.stratum };
+        let mut single = unshared(&scenario, &placed.case, id);
+        placed.describe(&scenario, &mut single);
+        assert_eq!(record, single);
+    }
 }

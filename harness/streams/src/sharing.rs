@@ -3,12 +3,19 @@
 //! The key of a case is its whole configuration without its faults, so a new setting is part of it
 //! without being listed. One setting is left out where that is known to be sound: whether a sink
 //! drops repeated ids. That cannot matter to a run in which no id came twice.
+//!
+//! The steps of a stepped fault differ in the phase of heartbeats, and share a [`PhasedReference`].
 
 use super::judge::checkers::ReferenceFacts;
+use super::plan::RunPlan;
+use super::world::rephasing::{CoordinatorTraffic, run_with_traffic};
 use super::world::run::RunLog;
+use aftermath_core::seed::Seed;
 use aftermath_scenario::config::{InputConfig, RunConfig, Worlds};
 use aftermath_scenario::sections::{Reads, SinkKind};
+use aftermath_scenario::values::Time;
 use aftermath_systems::plan::Dedup;
+use aftermath_systems::protocol::Nanos;
 use aftermath_systems::strategies::{self, StrategyEntry};
 use std::cell::{OnceCell, RefCell};
 use std::rc::Rc;
@@ -29,6 +36,38 @@ impl ReferenceRun {
 
     pub fn facts(&self) -> &ReferenceFacts {
         self.facts.get_or_init(|| ReferenceFacts::of(&self.log))
+    }
+}
+
+/// The reference run of one case and seed, whose heartbeats can be moved to any phase.
+pub struct PhasedReference {
+    config: RunConfig,
+    seed: Seed,
+    /// Its facts stay the same, because none of them is about heartbeats.
+    run: Rc<ReferenceRun>,
+    traffic: CoordinatorTraffic,
+}
+
+impl PhasedReference {
+    /// Makes the reference run in the event world. Returns its log, and a copy with movable
+    /// heartbeats if the job allows that. A user's strategy may read the phase from the plan.
+    pub fn record(config: &RunConfig, seed: Seed) -> (RunLog, Option<PhasedReference>) {
+        let (log, traffic) = run_with_traffic(&Rc::new(RunPlan::reference(config, seed)));
+        let phased = traffic.filter(|_| is_built_in(config)).map(|traffic| {
+            let run = Rc::new(ReferenceRun::new(log.clone(), None));
+            PhasedReference { config: config.clone(), seed, run, traffic }
+        });
+        (log, phased)
+    }
+
+    /// The reference run with all heartbeats at this phase. Returns `None` if it must be simulated
+    /// anew, or if the previous result is still in use.
+    pub fn at_phase(&mut self, phase: Nanos) -> Option<Rc<ReferenceRun>> {
+        let log = &mut Rc::get_mut(&mut self.run)?.log;
+        self.config.cluster.timing.phases.heartbeat = Some(Time(phase));
+        let workload = log.plan.systems.workload.clone();
+        let plan = Rc::new(RunPlan::reference_with(&self.config, self.seed, workload));
+        self.traffic.rephase(log, &plan).then(|| Rc::clone(&self.run))
     }
 }
 

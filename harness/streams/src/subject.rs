@@ -49,9 +49,14 @@ impl<'a> StrategySubject<'a> {
         self.known_reference(seed).unwrap_or_else(|| self.keep(seed, self.without_faults(seed)))
     }
 
+    /// Supplies the reference run of a seed, so that the next run of that seed need not make it.
+    pub fn set_reference(&self, seed: u64, reference: Rc<ReferenceRun>) {
+        self.last_reference.replace(Some((seed, reference)));
+    }
+
     fn keep(&self, seed: u64, reference: ReferenceRun) -> Rc<ReferenceRun> {
         let reference = Rc::new(reference);
-        self.last_reference.replace(Some((seed, Rc::clone(&reference))));
+        self.set_reference(seed, Rc::clone(&reference));
         reference
     }
 

@@ -31,7 +31,7 @@ impl Due {
     }
 
     /// The next work of a machine is at `due`.
-    #[inline]
+    #[inline(always)]
     pub fn set(&mut self, machine: usize, due: Option<Nanos>) {
         let group = &mut self.groups[machine / GROUP];
         group[machine % GROUP] = due.unwrap_or(Nanos::MAX);
@@ -61,7 +61,7 @@ impl Due {
     }
 
     /// The first machine from `from` on with work at `until` or before.
-    #[inline]
+    #[inline(always)]
     pub fn next(&self, from: usize, until: Nanos) -> Option<usize> {
         if self.least[1] > until {
             return None;

@@ -4,7 +4,7 @@
 use super::due::Due;
 use super::{Ended, Finished, Machines};
 use crate::plan::{Awaited, RunPlan};
-use crate::world::machine::{Machine, MachineLog, Passages};
+use crate::world::machine::{Frame, Machine, MachineLog, Passages};
 use aftermath_systems::protocol::{Nanos, NodeId};
 use std::rc::Rc;
 
@@ -48,6 +48,15 @@ impl EventWorld {
     }
 
     fn run_tick(&mut self, tick_end: Nanos) -> Option<Ended> {
+        self.run_tick_watching(tick_end, |_| ())
+    }
+
+    #[inline(always)]
+    fn run_tick_watching(
+        &mut self,
+        tick_end: Nanos,
+        mut watch: impl FnMut(&Frame),
+    ) -> Option<Ended> {
         self.now = tick_end;
         let mut from = 0;
         let mut circling = None;
@@ -62,6 +71,7 @@ impl EventWorld {
             // Taken from the end, which is faster than `drain`.
             machine.outbox.reverse();
             while let Some(frame) = self.machines.list[index].outbox.pop() {
+                watch(&frame);
                 let to = frame.to.index();
                 self.due.add(to, frame.due);
                 self.machines.list[to].deliver(frame);
@@ -92,6 +102,15 @@ impl EventWorld {
     pub fn finish(mut self) -> Finished {
         loop {
             if let Some(ended) = self.run_tick(self.next_work_tick_end()) {
+                return self.finished(ended);
+            }
+        }
+    }
+
+    /// Runs to the end, and shows each frame that is sent to `watch`.
+    pub(super) fn finish_watching(mut self, mut watch: impl FnMut(&Frame)) -> Finished {
+        loop {
+            if let Some(ended) = self.run_tick_watching(self.next_work_tick_end(), &mut watch) {
                 return self.finished(ended);
             }
         }

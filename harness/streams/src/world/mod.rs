@@ -21,6 +21,7 @@ mod faults;
 pub mod machine;
 pub mod narrator;
 mod reader;
+pub(crate) mod rephasing;
 pub mod run;
 mod store;
 pub mod trace;

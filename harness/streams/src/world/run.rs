@@ -19,6 +19,7 @@ use std::rc::Rc;
 const SPARE_BYTES_MAX: usize = 16 << 10;
 
 /// One machine at the end of the run.
+#[derive(Clone, PartialEq)]
 pub struct NodeLog {
     pub log: MachineLog,
     /// The operator's state.
@@ -32,6 +33,7 @@ pub struct NodeLog {
 }
 
 /// A finished run, as plain data.
+#[derive(Clone)]
 pub struct RunLog {
     pub plan: Rc<RunPlan>,
     pub ended: Ended,
@@ -122,6 +124,15 @@ fn links(plan: &RunPlan, nodes: &[NodeLog], length_ns: Nanos) -> Vec<(NodeId, Fa
     plan.faults.iter().enumerate().filter_map(hit).collect()
 }
 
+/// The hash of a run, from those of its machines.
+pub(super) fn hash_of(nodes: &[NodeLog]) -> u64 {
+    let mut fold = TraceHash::default();
+    for node in nodes {
+        fold.write_u64(node.hash);
+    }
+    fold.finish()
+}
+
 fn release_spare<T>(list: &mut Vec<T>) {
     if (list.capacity() - list.len()) * size_of::<T>() > SPARE_BYTES_MAX {
         list.shrink_to_fit();
@@ -143,7 +154,6 @@ impl RunLog {
     pub fn of(plan: &Rc<RunPlan>, finished: Finished, earlier: Vec<Delivery>) -> RunLog {
         let Finished { ended, at: length_ns, machines } = finished;
         let mut deliveries = earlier;
-        let mut fold = TraceHash::default();
         let mut nodes = Vec::with_capacity(machines.len());
         for mut machine in machines {
             // Nearly always there is one sink: its outputs need not be copied.
@@ -156,7 +166,6 @@ impl RunLog {
             }
             release_spare(&mut machine.log.retained);
             release_spare(&mut machine.log.waiting);
-            fold.write_u64(machine.hash());
             nodes.push(NodeLog {
                 digest: machine.digest(),
                 is_primary: machine.is_primary(),
@@ -194,8 +203,8 @@ impl RunLog {
             deliveries: outputs,
             rewrites,
             outdated_ns,
+            hash: hash_of(&nodes),
             nodes,
-            hash: fold.finish(),
             retained,
             longest_wait_ns: longest(&waiting),
             waiting,

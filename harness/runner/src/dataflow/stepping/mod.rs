@@ -26,9 +26,8 @@ mod placement;
 mod search;
 mod stages;
 
-use super::plan::RunPlan;
+use super::sharing::PhasedReference;
 use super::subject::StrategySubject;
-use super::world::run::run;
 use crate::judge::record::RunId;
 use crate::subject::{Cleared, JudgedRun, Subject};
 use aftermath_core::hosts::RunError;
@@ -42,7 +41,6 @@ use aftermath_systems::protocol::Nanos;
 use std::borrow::Cow;
 use std::cell::{OnceCell, RefCell};
 use std::ops::Range;
-use std::rc::Rc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 /// A case with a stepped fault, under one strategy.
@@ -93,13 +91,25 @@ impl<'a> SteppedSubject<'a> {
     /// Returns `None` if `stop` was set before the last step.
     fn make_steps(&self, seed: u64, stop: &AtomicBool) -> Option<Vec<JudgedRun>> {
         let config = &self.case.config;
-        let reference = run(&Rc::new(RunPlan::reference(config, Seed(seed))), false);
+        let (reference, phased) = PhasedReference::record(config, Seed(seed));
+        let phased =
+            phased.filter(|_| self.worlds.of_seed(seed) == Worlds::Events).map(RefCell::new);
         // Once it is stopped, one run stands in for all further steps, so that the search ends at
         // once. Its result is then dropped.
         let stand_in = OnceCell::new();
         let runs = search::make_steps(self.case, Seed(seed), &reference, &|number, step| {
             let placed = PlacedCase::at(self.case, step);
-            let make = || self.subject(&placed).run(RunId { seed, stratum: Some(number) });
+            let make = || {
+                let subject = self.subject(&placed);
+                // Unless a step moves the checkpoints, its reference run differs only in heartbeats.
+                if step.checkpoint_phase_ns.is_none()
+                    && let Some(phased) = &phased
+                    && let Some(known) = phased.borrow_mut().at_phase(step.heartbeat_phase_ns)
+                {
+                    subject.set_reference(seed, known);
+                }
+                subject.run(RunId { seed, stratum: Some(number) })
+            };
             let is_stopped = stop.load(Ordering::Relaxed);
             let mut run = if is_stopped { stand_in.get_or_init(make).clone() } else { make() };
             placed.describe(self.scenario, &mut run.record);

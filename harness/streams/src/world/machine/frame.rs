@@ -127,7 +127,7 @@ impl Frame {
     }
 }
 
-#[derive(Clone, Debug)]
+#[derive(Clone, PartialEq, Debug)]
 pub enum Body {
     /// A tuple or barrier of the dataflow.
     Data { channel: ChannelId, stamp: SenderStamp, item: Item },

@@ -190,6 +190,12 @@ impl Counters {
         self.bytes[cause as usize]
     }
 
+    /// Takes the counts of one cause from `other`.
+    pub fn replace(&mut self, cause: Cause, other: &Counters) {
+        self.messages[cause as usize] = other.messages(cause);
+        self.bytes[cause as usize] = other.bytes(cause);
+    }
+
     pub fn merge(&mut self, other: &Counters) {
         for cause in Cause::ALL {
             self.add(cause, other.messages(cause), other.bytes(cause));

@@ -56,6 +56,7 @@ pub use passages::{Content, Passage, Passages, SentState};
 pub use receiving::LostFrames;
 pub use state_writes::{Meter, StateWrites};
 pub use steps::{EffectKind, EventKind, Step};
+pub(super) use timers::HeartbeatSender;
 
 use crate::plan::{Mutation, RunPlan};
 use crate::world::narrator::narrate;
@@ -177,6 +178,13 @@ impl Machine {
         for (at, peer) in plan.resets(id) {
             machine.schedule_for_any(at, WorkClass::Fault, Work::NoticeReset { peer });
         }
+        machine
+    }
+
+    /// A machine that runs outside a world, where no census gives it a share of the memory.
+    pub(super) fn unlimited(plan: &Rc<RunPlan>, id: NodeId) -> Machine {
+        let mut machine = Machine::new(plan, id, false);
+        machine.allow(Footprint::default(), i64::MAX);
         machine
     }
 

@@ -4,11 +4,13 @@
 //! that is busy or loads its state goes on sending them: otherwise every long recovery would make
 //! its peers suspect it, and so cause the next recovery.
 
-use super::agenda::{Work, WorkClass};
+use super::agenda::{Agenda, Work, WorkClass};
 use super::process::Phase;
 use super::{Body, Machine, Origin};
+use crate::plan::RunPlan;
 use aftermath_systems::context::next_on_grid;
 use aftermath_systems::protocol::{Link, Nanos, NodeId, Term, TimerId};
+use std::rc::Rc;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Timers {
@@ -20,6 +22,27 @@ pub(super) struct Timers {
     heartbeat_term: Term,
     /// Counts registrations, so that heartbeats of an earlier one stop.
     registration: u64,
+    /// The instant of the latest registration, ns.
+    registered_at: Nanos,
+}
+
+/// A machine that sends the same heartbeats from the start of a run to its end.
+pub(in crate::world) struct HeartbeatSender {
+    pub node: NodeId,
+    pub receivers: Vec<NodeId>,
+    term: Term,
+}
+
+impl HeartbeatSender {
+    /// A machine that has done nothing but send these heartbeats until `end`. They are in its outbox.
+    pub fn run_alone(&self, plan: &Rc<RunPlan>, end: Nanos) -> Machine {
+        let mut machine = Machine::unlimited(plan, self.node);
+        machine.agenda = Agenda::default();
+        machine.process.phase = Phase::Up;
+        machine.register_heartbeats(0, self.receivers.clone(), self.term);
+        machine.run_until(end);
+        machine
+    }
 }
 
 impl Timers {
@@ -59,7 +82,20 @@ impl Machine {
         self.timers.heartbeat_receivers = to;
         self.timers.heartbeat_term = term;
         self.timers.registration += 1;
+        self.timers.registered_at = now;
         self.schedule_heartbeats(now);
+    }
+
+    /// The heartbeats of this machine, unless it has restarted or changed them since its start.
+    pub(in crate::world) fn heartbeat_sender(&self) -> Option<HeartbeatSender> {
+        let is_unchanged = self.process.incarnation == 1
+            && self.log.activations.is_empty()
+            && self.timers.registered_at == 0;
+        is_unchanged.then(|| HeartbeatSender {
+            node: self.id,
+            receivers: self.timers.heartbeat_receivers.clone(),
+            term: self.timers.heartbeat_term,
+        })
     }
 
     fn schedule_heartbeats(&mut self, now: Nanos) {
