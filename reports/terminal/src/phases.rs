@@ -61,19 +61,19 @@ impl Phases {
             row[phase].mean().unwrap_or(0.0) * share
         });
         // A job whose values stay wrong never recovers, but may have a backlog to catch up with.
-        let has_caught_up = cells::caught_up_wrong(row).is_some();
-        let end = if has_caught_up { Quantity::CaughtUp } else { Quantity::NormalAgain };
-        let recovery = cells::extent(row, end);
+        let recovery = cells::extent(row, Quantity::CaughtUp);
         let mut is_joined = false;
         let is_unfinished = row[Quantity::CaughtUp].is_incomplete();
-        // With several faults, the phases are of the last one and the recovery time of the longest.
-        let is_of_same_runs = failovers == row.runs && row.recovered_again == 0;
         if let Some(total) = recovery
             && total.certainty == Certainty::Exact
-            && is_of_same_runs
+            && failovers == row.runs
         {
             let [restart @ .., replay, catch_up] = &mut lengths;
-            let rest = (total.mean - restart.iter().sum::<f64>()).max(0.0);
+            let mut rest = (total.mean - restart.iter().sum::<f64>()).max(0.0);
+            // The phases are of the last fault, and the recovery time may be that of an earlier one.
+            if row.recovered_again > 0 && row[Quantity::CatchUp].n == failovers {
+                rest = rest.min(*replay + *catch_up);
+            }
             is_joined = row.commits();
             *replay = if is_joined { 0.0 } else { replay.min(rest) };
             *catch_up = rest - *replay;
