@@ -5,7 +5,7 @@
 //! of 60,000 if all have rolled back. An input that waits for two operators counts once.
 
 use super::machines::has_active_standbys;
-use crate::world::machine::InputWait;
+use crate::world::machine::{InputWait, Stint};
 use crate::world::run::RunLog;
 use aftermath_record::record::{SourceLag, Time};
 use aftermath_systems::plan::{InstancePlan, OperatorRole, Plan};
@@ -37,10 +37,33 @@ pub fn source_lag(
     let systems = &run.plan.systems;
     let mut peak_ns = 0;
     let mut behind = Vec::new();
-    for (node, machine) in systems.nodes.iter().zip(&run.nodes) {
-        let waits = &machine.log.input_waits;
-        peak_ns = peak_ns.max(waits.longest_ns);
-        behind.push(Behind { instance: systems.instance(node.instance), wait: waits.fullest });
+    for (number, (node, machine)) in systems.nodes.iter().zip(&run.nodes).enumerate() {
+        let instance = systems.instance(node.instance);
+        let mut fullest: Option<&Stint> = None;
+        for stint in machine.log.input_waits.stints().filter(|stint| stint.longest_ns > 0) {
+            match deposed_at(run, number, stint.began) {
+                None => {
+                    peak_ns = peak_ns.max(stint.longest_ns);
+                    if fullest.is_none_or(|other| stint.inputs_in_fullest > other.inputs_in_fullest)
+                    {
+                        fullest = Some(stint);
+                    }
+                }
+                // The job waited for these inputs only until the successor took over.
+                Some(until)
+                    if stint.first_waited_from < until
+                        && !has_active_standbys(systems, instance) =>
+                {
+                    let from = stint.first_waited_from;
+                    peak_ns = peak_ns.max(until - from);
+                    behind.push(Behind { instance, wait: InputWait { from, until } });
+                }
+                Some(_) => {}
+            }
+        }
+        if let Some(stint) = fullest {
+            behind.push(Behind { instance, wait: stint.fullest });
+        }
     }
     let mut is_lower_bound = is_overloaded || run.exceeded().is_some();
     for standstill in standstills {
@@ -62,6 +85,22 @@ pub fn source_lag(
         peak_backlog: (peak_backlog(reference, &behind) * systems.settings.scale as f64).round()
             as u64,
     }
+}
+
+/// When another replica took over from the machine with this number, if the machine had not led
+/// again by `now`, ns. A machine that wakes from a pause works on until it learns of that.
+pub(super) fn deposed_at(run: &RunLog, machine: usize, now: Nanos) -> Option<Nanos> {
+    let systems = &run.plan.systems;
+    let take_overs = |machine: usize, from: Nanos| {
+        let marks = run.nodes[machine].log.marks_within(from, now).iter();
+        marks.filter(|mark| mark.name == "took-over").map(|mark| mark.at)
+    };
+    let activations = &run.nodes[machine].log.activations;
+    let activated = activations.iter().copied().rfind(|at| *at <= now).unwrap_or(0);
+    let leads_since = take_overs(machine, activated).next_back().unwrap_or(activated);
+    let replicas = systems.instance(systems.nodes[machine].instance).replicas.iter();
+    let others = replicas.map(|node| node.index()).filter(|other| *other != machine);
+    others.filter_map(|other| take_overs(other, leads_since).next()).min()
 }
 
 /// The most simulated inputs that waited at once. A backlog is largest at the end of some wait.

@@ -360,7 +360,7 @@ impl MachineLog {
             + self.queued_at_hello.len()
             + self.flow.saves.len()
             + self.flow.waits.len();
-        positions * (48 + 24 * streams) + others * 32
+        positions * (48 + 24 * streams) + others * 32 + self.input_waits.bytes()
     }
 
     /// Lets a long list of outputs grow by a fifth, and not double.

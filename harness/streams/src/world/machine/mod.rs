@@ -47,7 +47,7 @@ pub use frame::{
     Body, BoxedFrame, FaultReached, Frame, HandlerId, LeaseRequest, Origin, SessionNumber,
     SharedRead, StoreAnswer, WorldRequest,
 };
-pub use input_waits::{InputWait, InputWaits};
+pub use input_waits::{InputWait, InputWaits, Stint, start_of_tail};
 pub use log::{
     Counters, FaultHit, FlowLog, MachineLog, Mark, Misread, SaveRequest, SavesHit, Stripped,
     Timeout, Touched, TraceEvent,
