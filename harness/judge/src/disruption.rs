@@ -6,7 +6,8 @@
 //! - **Downtime** is how long output stopped: the longest time in which an output was overdue and
 //!   no new output arrived. A duplicate is not new.
 //! - **Recovery time** runs from the start of the fault until no output is overdue any more. So it
-//!   includes the time that the system needs to work off its backlog.
+//!   includes the time that the system needs to work off its backlog. For a stream job,
+//!   [`settling`](super::settling) leaves out the late outputs that show no backlog.
 //!
 //! # Example
 //!
@@ -89,21 +90,54 @@ pub struct Replacement {
 impl Account<'_> {
     /// Measures the disruption by each fault. The faults must be in the order of their starts.
     pub fn disruptions(&self, faults: &[FaultSpan]) -> Vec<Disruption> {
+        let timing = self.timing();
+        let affected = affected(self.expected(), self.parts.len(), faults, timing);
+        self.disruptions_by(faults, &affected, timing)
+    }
+
+    pub(crate) fn timing(&self) -> Timing {
         let last_input = self.expected().map(|output| output.scheduled).max().unwrap_or(0);
         let last_input = if self.is_drained { Nanos::MAX } else { last_input };
-        let timing = Timing { period: self.period, last_input, length: self.length };
-        let affected = affected(self.expected(), self.parts.len(), faults, timing);
+        Timing { period: self.period, last_input, length: self.length }
+    }
+
+    /// Measures the disruption by each fault, given the outputs that were late or are missing.
+    pub(crate) fn disruptions_by(
+        &self,
+        faults: &[FaultSpan],
+        affected: &[Affected],
+        timing: Timing,
+    ) -> Vec<Disruption> {
         let mut windows: Vec<FaultWindow> =
-            faults.iter().map(|fault| FaultWindow::new(fault, faults, &affected)).collect();
-        self.for_each_outage(&affected, timing, |outage| {
+            faults.iter().map(|fault| FaultWindow::new(fault, faults, affected)).collect();
+        self.for_each_outage(affected, timing, |outage| {
             for window in &mut windows {
                 self.add_outage(window, &outage);
             }
         });
-        windows.iter().map(|window| self.disruption(window, &affected)).collect()
+        windows.iter().map(|window| self.disruption(window, affected)).collect()
     }
 
-    fn expected(&self) -> impl Iterator<Item = ExpectedOutput> {
+    /// Ends each recovery with the last of the late outputs that were part of a `backlog`. After a
+    /// fault that left none, the system has recovered as soon as its output goes on.
+    pub(crate) fn end_with_backlog(
+        &self,
+        disruptions: &mut [Disruption],
+        faults: &[FaultSpan],
+        backlog: &[Affected],
+    ) {
+        for (disruption, fault) in disruptions.iter_mut().zip(faults) {
+            let downtime = disruption.downtime;
+            let of_backlog = self.disruption(&FaultWindow::new(fault, faults, backlog), backlog);
+            if of_backlog == Disruption::NONE {
+                disruption.recovery_time = downtime;
+            } else if *disruption != Disruption::NONE {
+                *disruption = Disruption { downtime, ..of_backlog };
+            }
+        }
+    }
+
+    pub(crate) fn expected(&self) -> impl Iterator<Item = ExpectedOutput> {
         (0..self.count).map(&self.nth)
     }
 

@@ -119,6 +119,10 @@ pub struct Affected {
     /// Whether the run ended before the route was known to be back to normal. The recovery time is
     /// then only a lower bound.
     pub is_unresolved: bool,
+    /// Whether the previous output of the route was late or is missing too.
+    pub(crate) continues_streak: bool,
+    /// Whether the output arrived with a delay that need not be a backlog.
+    pub(crate) is_slight: bool,
 }
 
 /// The pace and the end of a run, which limit what can be known about a recovery.
@@ -156,6 +160,17 @@ pub fn affected(
     faults: &[FaultSpan],
     timing: Timing,
 ) -> Vec<Affected> {
+    affected_and_graded(expected, routes, faults, timing, |_, _| false)
+}
+
+/// Lists the [`affected`] outputs, and asks `is_slight` about each late one and its arrival.
+pub(crate) fn affected_and_graded(
+    expected: impl Iterator<Item = ExpectedOutput>,
+    routes: usize,
+    faults: &[FaultSpan],
+    timing: Timing,
+    is_slight: impl Fn(&ExpectedOutput, Nanos) -> bool,
+) -> Vec<Affected> {
     let Some(first_fault) = faults.first() else { return Vec::new() };
     let mut states = vec![RouteState::default(); routes];
     let mut list = Vec::new();
@@ -176,8 +191,17 @@ pub fn affected(
             Fate::Lost => next_chance_to_deliver(due, faults, timing),
             Fate::Pending => due.max(timing.length),
         };
-        let is_unresolved = fate == Fate::Pending;
-        state.append(Affected { route, count: 1, due, until, fate, is_unresolved }, &mut list);
+        let entry = Affected {
+            route,
+            count: 1,
+            due,
+            until,
+            fate,
+            is_unresolved: fate == Fate::Pending,
+            continues_streak: state.streak.is_some(),
+            is_slight: matches!(fate, Fate::Arrived(at) if is_slight(&output, at)),
+        };
+        state.append(entry, &mut list);
     }
     list.shrink_to_fit();
     // A route that still has a streak never delivered an output on time again.
@@ -206,7 +230,11 @@ fn queued_behind_a_late_output(output: &ExpectedOutput, route: &RouteState) -> b
 }
 
 /// Whether the output was under way at any time between the start of a fault and the answer to it.
-fn was_caught_in_a_fault(output: &ExpectedOutput, at: Nanos, faults: &[FaultSpan]) -> bool {
+pub(crate) fn was_caught_in_a_fault(
+    output: &ExpectedOutput,
+    at: Nanos,
+    faults: &[FaultSpan],
+) -> bool {
     faults.iter().any(|fault| fault.from < at && output.scheduled <= fault.answered)
 }
 
@@ -247,6 +275,7 @@ impl RouteState {
             let last = &mut list[streak.last_entry];
             if last.due == output.due && last.until == output.until && last.fate == output.fate {
                 last.count += 1;
+                last.is_slight &= output.is_slight;
                 return;
             }
             first_due = streak.first_due;

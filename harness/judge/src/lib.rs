@@ -8,6 +8,7 @@
 //! | Which inputs and faults does a seed give? | [`plan`] |
 //! | Which outputs were lost, duplicated or wrong? | [`ledger`] |
 //! | Which outputs were late? What are downtime and recovery time? | [`lateness`], [`disruption`] |
+//! | When is the backlog of a stream job gone? | [`settling`] |
 //! | What are R1, R2 and R3? | [`recovery`], with the normal [`lag`] |
 //! | Is the run held, broken, not covered or inconclusive? | [`status`] |
 //! | Were the outputs of a service lost, duplicated or wrong? | [`service`] |
@@ -38,6 +39,7 @@ pub mod plan;
 pub mod record;
 pub mod recovery;
 pub mod service;
+pub mod settling;
 pub mod signature;
 pub mod status;
 pub mod steps;

@@ -19,7 +19,7 @@ const NAMES_MAX: usize = 4;
 type Sentence = fn(&Conditions, bool) -> Option<String>;
 
 /// The causes of losses come first.
-const SENTENCES: [Sentence; 20] = [
+const SENTENCES: [Sentence; 21] = [
     |of, _| lost(of, Loss::TransactionTimeout),
     |of, _| lost(of, Loss::Failover),
     |of, _| lost(of, Loss::SourceCannotReplay),
@@ -31,6 +31,7 @@ const SENTENCES: [Sentence; 20] = [
     |of, is_worst| of.checkpoint_timeouts.map(|count| timing_out(count, is_worst)),
     |of, is_worst| of.overload.as_ref().map(|overload| overloaded(overload, is_worst)),
     |of, is_worst| of.held_back.map(|held| held_back(held, is_worst)),
+    |of, is_worst| of.latency_rise_ns.map(|ns| latency_rise(ns, is_worst)),
     |of, _| of.unbounded_memory.then(|| UNBOUNDED.to_owned()),
     |of, _| of.deduplicating_reader.map(deduplicated),
     |of, _| free_replay(of),
@@ -233,6 +234,10 @@ fn held_back(held: HeldBack, is_worst: bool) -> String {
         share(held.share_ppm as f64),
         time(held.lag_ns as f64)
     )
+}
+
+fn latency_rise(ns: u64, is_worst: bool) -> String {
+    format!("latency stays {}{} higher after the backlog is gone", up_to(is_worst), time(ns as f64))
 }
 
 fn deduplicated(reader: Reader) -> String {

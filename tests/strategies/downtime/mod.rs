@@ -1,6 +1,7 @@
 //! Downtime and recovery time of jobs with windows, parallel instances, hot keys and commits. The
 //! bounds are worked out by hand.
 
+mod backlog;
 mod hints;
 mod operations;
 mod random;

@@ -51,6 +51,7 @@ pub fn conditions(case: &Comparison, observed: &Guarantee) -> Conditions {
         skipped_checkpoints: [reference, case.run].into_iter().any(engines::skipped_checkpoints),
         time_error_ppm: None,
         timeout_in_reach: None,
+        latency_rise_ns: None,
     }
 }
 

@@ -58,7 +58,8 @@ pub fn record_with(
     if context.worlds != scenario.worlds.of_seed(id.seed) || context.worlds != Worlds::default() {
         description.replay += &option("world", context.worlds.name());
     }
-    let recoveries = comparison.measured_recoveries();
+    let (recoveries, latency_rise) = comparison.recoveries_and_latency_rise();
+    let stop = planned_stop(run, reference, &comparison.ledger);
     let fault = |facts: &FaultFacts| fault(run, facts, recoveries.get(&facts.hit.fault).copied());
     let standstills = standstills(&comparison, &recoveries);
     let mut measured = Measurements {
@@ -67,8 +68,8 @@ pub fn record_with(
         unreached: verdict.unreached,
         coverage: coverage(config, &comparison).map(Box::new),
         restarts: run.restarts(),
-        rescaling: rescaling(run),
-        planned_stop: planned_stop(run, reference, &comparison.ledger),
+        rescaling: rescaling(run, stop),
+        planned_stop: stop.map(|stop| stop.times),
         back_pressure: back_pressure(run),
         source_lag: Some(source_lag(run, reference, &standstills, reference_facts.overloaded)),
         overhead: overhead(reference),
@@ -89,6 +90,7 @@ pub fn record_with(
     } else if matches!(config.input, InputConfig::Generated { .. }) && !reference_facts.overloaded {
         measured.tuples_needed = tuples_needed(run, reference, &measured);
     }
+    measured.conditions.latency_rise_ns = latency_rise.max(stop.and_then(|stop| stop.latency_rise));
     measured.conditions.time_error_ppm = time_error_ppm(config, reference, &measured.faults);
     measured.conditions.timeout_in_reach = timeout_in_reach(run, reference, &measured.faults);
     scale_counts(&mut measured, config.scale);

@@ -65,6 +65,10 @@ pub struct Conditions {
     /// instant.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub timeout_in_reach: Option<TimeoutInReach>,
+    /// By how much the latency stays higher after a fault or a rescaling, although the backlog is
+    /// gone. It is the median rise on the path through the job where that is largest.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub latency_rise_ns: Option<u64>,
 }
 
 /// A transaction timeout that a checkpoint interval and a restart together exceed.

@@ -343,6 +343,9 @@ quantities! {
     /// The longest time from a fault to its last late output, even if values stay wrong.
     CaughtUp "output.caught_up", Nanoseconds, No,
         Both r => r.caught_up(), h => h.times().recovery;
+    /// By how much the latency of a stream job stays higher after its recovery; 0 if no lasting rise
+    /// was found.
+    LatencyRise "output.latency_rise", Nanoseconds, No, Run r => latency_rise(r);
     /// Machines of operators, standbys and coordinators, and one pool of empty spares.
     Machines "overhead.machines", Count, Mean("machines_mean"), Run r => r.overhead.machines;
     /// Bytes per second that the whole job sends beside its tuples, in the steady state.
@@ -418,6 +421,13 @@ fn pending(record: &Record) -> Option<u64> {
     let counts_losses =
         record.history.as_ref().is_none_or(|history| history.count(kind::LOST).is_some());
     (pending > 0 || counts_losses).then_some(pending)
+}
+
+/// The lasting rise of the latency. A job that has not caught up does not show whether it has one.
+fn latency_rise(record: &Record) -> Option<u64> {
+    let has_caught_up =
+        record.running_again().ns().is_some() && !matches!(record.caught_up(), Time::MoreThanNs(_));
+    has_caught_up.then(|| record.conditions.latency_rise_ns.unwrap_or(0))
 }
 
 /// The peak backlog, which is only a lower bound if the peak lag is one.

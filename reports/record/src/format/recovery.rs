@@ -70,7 +70,7 @@ pub struct Disruption {
     /// instance, or for a key of a service, and none did.
     pub downtime: Time,
     /// Time from the start of the fault to the last late output; a lower bound if the stream ended
-    /// or the next fault began first.
+    /// or the next fault began first. In a stream job, only the outputs of a backlog count.
     pub recovery_time: Time,
     /// Outputs that were late or are missing.
     pub affected: u64,

@@ -27,6 +27,7 @@ impl Conditions {
         self.pipelined_regions = self.pipelined_regions.max(other.pipelined_regions);
         self.skipped_checkpoints |= other.skipped_checkpoints;
         self.input_too_short |= other.input_too_short;
+        self.latency_rise_ns = self.latency_rise_ns.max(other.latency_rise_ns);
         self.time_error_ppm = self.time_error_ppm.max(other.time_error_ppm);
         self.timeout_in_reach = self.timeout_in_reach.max(other.timeout_in_reach);
     }

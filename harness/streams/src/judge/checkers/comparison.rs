@@ -86,10 +86,22 @@ impl<'a> Comparison<'a> {
     /// The recoveries as records have them, by the number of the fault. No verdict needs downtime,
     /// recovery time and the time until the job runs again, so they are measured only here.
     pub fn measured_recoveries(&self) -> BTreeMap<usize, Recovery> {
+        self.recoveries_and_latency_rise().0
+    }
+
+    /// The [measured recoveries](Self::measured_recoveries), and the lasting rise of the lag, ns.
+    pub fn recoveries_and_latency_rise(&self) -> (BTreeMap<usize, Recovery>, Option<Nanos>) {
         let run = self.run;
         let normal = &self.reference_facts.normal_lag;
-        let mut disruptions =
-            disruptions(run, &self.ledger, normal, &self.recoveries, &self.failovers).into_iter();
+        let settled = disruptions(
+            run,
+            self.reference,
+            &self.ledger,
+            normal,
+            &self.recoveries,
+            &self.failovers,
+        );
+        let mut disruptions = settled.disruptions.into_iter();
         let mut measured = BTreeMap::new();
         for of_fault in &self.recoveries {
             let fault = self.fault(of_fault.fault);
@@ -100,7 +112,7 @@ impl<'a> Comparison<'a> {
             };
             measured.insert(of_fault.fault, recovery);
         }
-        measured
+        (measured, settled.latency_rise)
     }
 
     /// The outage that includes this instant.

@@ -4,38 +4,95 @@
 //! The largest runs have millions of outputs, so the lists here hold few bytes for each, and an
 //! [`ExpectedOutput`] is built only when it is asked for.
 
+use super::arbitrary::{ByTime, ShiftedRoutes, is_repeatable, merge};
 use super::planned_stop::stop_span;
 use super::recovery::FaultRecovery;
 use super::routes::{RouteNumbers, instances_on};
+use super::settling::{Slack, settling};
 use crate::judge::failovers::Failover;
 use crate::plan::RunPlan;
-use crate::plan::reach::longest_buffer_ns;
 use crate::world::run::RunLog;
 use aftermath_judge::disruption::{Account, Replacement};
 use aftermath_judge::lag::{COMMIT_TOLERANCE, NormalLag, lag, lag_with_longest_commit};
 use aftermath_judge::lateness::{ExpectedOutput, Fate, FaultSpan, LagSample, lags_of_neighbours};
 use aftermath_judge::ledger::Ledger;
 use aftermath_judge::outputs::Delivery;
-use aftermath_record::record::{Disruption, LAG_MARGIN};
-use aftermath_systems::operator::OperatorClass;
-use aftermath_systems::plan::Plan;
+use aftermath_judge::settling::{Settled, Settling};
+use aftermath_record::record::LAG_MARGIN;
+use aftermath_systems::claim::FaultKind;
 use aftermath_systems::protocol::Nanos;
 
 /// Measures the disruption by each fault in `recoveries`. The list is empty if the ledger expects
 /// no outputs, as when the reference run did not finish.
 pub fn disruptions(
     run: &RunLog,
+    reference: &RunLog,
     ledger: &Ledger,
     normal: &NormalLag,
     recoveries: &[FaultRecovery],
     failovers: &[Failover],
-) -> Vec<Disruption> {
+) -> Settled {
     if recoveries.is_empty() || ledger.fates().next().is_none() {
-        return Vec::new();
+        return Settled::default();
     }
+    let mut spans = Vec::new();
+    let mut holdups = Vec::new();
+    for &FaultRecovery { fault, span, back_at, .. } in recoveries {
+        let kind = run.kind(fault);
+        // A redelivery adds copies, and holds no original up.
+        if kind == FaultKind::Redelivery {
+            spans.push(FaultSpan { answered: span.from, ..span });
+            continue;
+        }
+        spans.push(span);
+        // A machine that has stopped holds nothing up once its successor delivers.
+        let succeeded = back_at.filter(|_| kind.kills() || kind == FaultKind::Pause);
+        holdups.push(FaultSpan { answered: succeeded.unwrap_or(span.answered), ..span });
+    }
+    // A fault can move a later rescaling to another time than in the reference run. The outputs
+    // that then wait for the rescaling must not count for the fault.
+    let mut place_of_stop = None;
+    if let Some(stop) = stop_span(run).filter(|stop| stop.from > spans[0].from) {
+        let place = spans.partition_point(|span| span.from < stop.from);
+        spans.insert(place, stop);
+        holdups.push(stop);
+        place_of_stop = Some(place);
+    }
+
+    let slack = Slack::of(&run.plan);
+    let expected = ledger.fates_by_arrival().map(|(reference, ..)| reference);
+    let deadlines = Deadlines::new(&run.plan, normal, slack, expected);
+    let settling = &settling(run, holdups, slack, deadlines.margin);
+    let replacements = &replacements(run, failovers);
+    let shifted = ShiftedRoutes::of(run, reference, ledger);
+    let mut settled = by_id(run, ledger, &shifted, &deadlines, &spans, replacements, settling);
+    if !deadlines.is_repeatable {
+        let by_time = ByTime { run, reference, faults: &spans, replacements, settling };
+        merge(&mut settled, by_time.of_inputs());
+        merge(&mut settled, by_time.of_outputs(&shifted));
+    }
+    if let Some(place) = place_of_stop {
+        settled.disruptions.remove(place);
+    }
+    settled
+}
+
+/// Compares each output with the one that has its id in the reference run, except on shifted routes.
+fn by_id(
+    run: &RunLog,
+    ledger: &Ledger,
+    shifted: &ShiftedRoutes,
+    deadlines: &Deadlines,
+    faults: &[FaultSpan],
+    replacements: &[Replacement],
+    settling: &Settling,
+) -> Settled {
     let plan = &run.plan;
     let interval = plan.systems.settings.interval;
     let mut fates: Vec<_> = ledger.fates_by_arrival().collect();
+    if !deadlines.is_repeatable {
+        fates.retain(|(reference, ..)| !shifted.contains(reference.route));
+    }
     fates.shrink_to_fit();
     fates.sort_by_key(|(reference, ..)| (reference.at, reference.scheduled, reference.semantic));
 
@@ -55,7 +112,6 @@ pub fn disruptions(
     // The samples must not take up memory beside the lists that the measurement makes.
     drop(samples);
 
-    let deadlines = Deadlines::new(plan, normal, fates.iter().map(|(reference, ..)| *reference));
     let expected = |index: usize| {
         let (reference, first_copy, fate) = fates[index];
         let route = route_of[index] as usize;
@@ -73,22 +129,21 @@ pub fn disruptions(
         others,
         parts: instances_on(&plan.systems, &routes),
         period: period(plan),
-        replacements: replacements(run, failovers),
+        replacements: replacements.to_vec(),
         is_probed: false,
         is_drained: false,
         length: run.length_ns,
     };
-    let mut spans: Vec<FaultSpan> = recoveries.iter().map(|recovery| recovery.span).collect();
-    // A fault can move a later rescaling to another time than in the reference run. The outputs
-    // that then wait for the rescaling must not count for the fault.
-    let Some(stop) = stop_span(run).filter(|stop| stop.from > spans[0].from) else {
-        return account.disruptions(&spans);
-    };
-    let place = spans.partition_point(|span| span.from < stop.from);
-    spans.insert(place, stop);
-    let mut disruptions = account.disruptions(&spans);
-    disruptions.remove(place);
-    disruptions
+    settling.measure(&account, faults, &|nth| {
+        let (reference, first_copy, _) = fates[order[nth]];
+        let lag = first_copy.map_or(0, |copy| {
+            // A redelivered input gives an output the schedule of an earlier one.
+            let scheduled =
+                if deadlines.is_repeatable { reference.scheduled } else { copy.scheduled };
+            (copy.scheduled + lag_with_longest_commit(copy, interval)).saturating_sub(scheduled)
+        });
+        lag.saturating_sub(lag_with_longest_commit(reference, interval))
+    })
 }
 
 /// The times in which a leader was still alive while it was being replaced.
@@ -127,6 +182,7 @@ impl<'a> Deadlines<'a> {
     fn new(
         plan: &RunPlan,
         normal: &'a NormalLag,
+        slack: Slack,
         reference: impl Iterator<Item = &'a Delivery>,
     ) -> Deadlines<'a> {
         let interval = plan.systems.settings.interval;
@@ -141,7 +197,7 @@ impl<'a> Deadlines<'a> {
         Deadlines {
             normal,
             slowest_commit,
-            buffers: longest_buffer_ns(plan) * plan.systems.operators.len() as Nanos,
+            buffers: slack.buffers,
             margin,
             is_repeatable: is_repeatable(&plan.systems),
         }
@@ -179,12 +235,6 @@ impl<'a> Deadlines<'a> {
             fate,
         }
     }
-}
-
-/// Whether the same inputs give the same outputs, whenever they arrive.
-fn is_repeatable(plan: &Plan) -> bool {
-    let mut operators = plan.operators.iter().filter_map(|operator| operator.operator());
-    operators.all(|operator| operator.class() != OperatorClass::Arbitrary)
 }
 
 /// The mean time between two inputs, ns; 0 if the inputs are uneven.

@@ -2,6 +2,7 @@
 //!
 //! | question | file |
 //! |---|---|
+//! | What is late, if outputs depend on time or arrival order? | `arbitrary` |
 //! | How long did sources and machines wait for buffer space? | [`back_pressure`] |
 //! | What were the downtime and the recovery time? | [`disruption`] |
 //! | Does a branch carry too few tuples to be tested? | [`idle`] |
@@ -14,9 +15,11 @@
 //! | What were R1, R2 and R3? | [`recovery`] |
 //! | What did a change of parallelism cost? | [`rescaling`] |
 //! | When did the job process input again? | [`running_again`] |
+//! | Which delays are no backlog? | `settling` |
 //! | How far did it fall behind its input? | [`source_lag`] |
 //! | How long must the stream be to show the recovery? | [`stream_length`] |
 
+mod arbitrary;
 pub mod back_pressure;
 pub mod disruption;
 pub mod idle;
@@ -30,5 +33,6 @@ pub mod recovery;
 pub mod rescaling;
 mod routes;
 pub mod running_again;
+mod settling;
 pub mod source_lag;
 pub mod stream_length;

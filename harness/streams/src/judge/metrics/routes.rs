@@ -14,6 +14,11 @@ impl RouteNumbers {
         self.0.len()
     }
 
+    /// Each route with its number.
+    pub fn iter(&self) -> impl Iterator<Item = (Route, usize)> {
+        self.0.iter().map(|(route, number)| (*route, *number))
+    }
+
     pub fn number(&mut self, route: Route) -> usize {
         let next = self.0.len();
         *self.0.entry(route).or_insert(next)

@@ -75,6 +75,7 @@ fn full() -> Vec<Record> {
         checkpoint_timeouts: Some(1),
         scale: Some(2),
         time_error_ppm: Some(1),
+        latency_rise_ns: Some(1),
         input_too_short: true,
         timeout_in_reach: Some(TimeoutInReach { age_ns: 1, timeout_ns: 1 }),
     };
