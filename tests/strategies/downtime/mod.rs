@@ -2,6 +2,7 @@
 //! bounds are worked out by hand.
 
 mod backlog;
+mod harmless_changes;
 mod hints;
 mod operations;
 mod random;
