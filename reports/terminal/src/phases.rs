@@ -71,7 +71,9 @@ impl Phases {
             let [restart @ .., replay, catch_up] = &mut lengths;
             let mut rest = (total.mean - restart.iter().sum::<f64>()).max(0.0);
             // The phases are of the last fault, and the recovery time may be that of an earlier one.
-            if row.recovered_again > 0 && row[Quantity::CatchUp].n == failovers {
+            // A job that has forgotten its state also loses results later on, which are no backlog.
+            let has_forgotten = cells::stays_wrong(row) && row[Quantity::Lost].total > 0;
+            if (row.recovered_again > 0 || has_forgotten) && row[Quantity::CatchUp].n == failovers {
                 rest = rest.min(*replay + *catch_up);
             }
             is_joined = row.commits();
