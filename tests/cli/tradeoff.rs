@@ -155,9 +155,48 @@ fn pick_confirms_on_fresh_seeds_and_report_redraws_with_other_axes() {
     assert_eq!(read("out/confirmation.jsonl").lines().map(seed).collect::<Vec<_>>(), [2, 3, 4]);
     let records = scratch.at("out/records.jsonl");
     let again = scratch.at("again");
-    aftermath(&["report", &records, "--x", "memory", "--out", &again]).exits(0);
+    aftermath(&["report", &records, "--x", "memory", "--y", "overhead_per_s", "--out", &again])
+        .exits(0);
     assert_eq!(read("again/tradeoff.svg"), read("out/tradeoff.svg"));
-    assert!(read("again/report.html").contains("network overhead against peak tuples retained"));
+    assert!(read("again/report.html").contains("bytes per second against peak tuples retained"));
+}
+
+/// Active standby copies 10 kB a second on each of four hops, which is 100 % of one hop. The
+/// checkpoints send 20 kB a second, which is 200 %.
+#[test]
+fn the_least_network_is_that_of_the_whole_job_and_a_limit_is_that_of_one_hop() {
+    const JOB: &str = r#"
+        seeds = "0..1"
+        strategies = ["active-standby", "checkpoint-rollback"]
+        timing = { interval = "1s", heartbeat = "500ms", misses = 2 }
+        input = { generated = { tuples = 800, keys = 10 }, rate_per_s = 100 }
+        fault = [{ machine-loss = { node = "count" }, at = "2.01s" }]
+        [pipeline]
+        capacity_per_s = { count = 400 }
+        state_bytes = { count = "20kB" }
+        [pipeline.operators]
+        clicks = { kind = "source" }
+        parse = { kind = "map", from = "clicks" }
+        clean = { kind = "map", from = "parse" }
+        enrich = { kind = "map", from = "clean" }
+        count = { kind = "count", from = "enrich" }
+        out = { kind = "sink", from = "count" }
+    "#;
+    let scratch = Scratch::new("whole-job");
+    let picked = |args: &[&str]| {
+        let ran = pick(&scratch, JOB, &[args, &["--format", "json"]].concat()).exits(0);
+        serde_json::from_str::<Value>(&ran.stdout).expect("one JSON object")["pick"].clone()
+    };
+    let cheapest = picked(&["--least", "network"]);
+    assert_eq!(cheapest["strategy"], "checkpoint-rollback");
+    let worst = |name: &str| cheapest["first"]["worst"][name].as_u64().expect("it is reported");
+    assert!((20_000..25_000).contains(&worst("overhead.bytes_per_s")), "{cheapest}");
+    assert!(worst("overhead.bytes_per_hop_ppm") > 1_500_000, "{cheapest}");
+    assert_eq!(picked(&["--require", "network < 1500000"])["strategy"], "active-standby");
+
+    let records = read_records(&scratch.path().join("out/records.jsonl")).expect("records");
+    let report = Report::of(&records, &[]);
+    assert_eq!(report.axes.quantities(&report.rows)[1], Quantity::OverheadBytesPerS);
 }
 
 #[test]
@@ -258,7 +297,9 @@ fn the_scenario_has_the_shapes_of_the_theory_and_the_results_of_the_manual() {
     let active = curve("active-standby", time);
     assert!(active.iter().all(|time| (time - active[0]).abs() < 5.0), "{active:?}");
     assert_eq!(curve("amnesia", percent), [0.0]);
-    let drawn = std::fs::read_to_string(scratch.at("out/tradeoff.svg")).expect("the figure");
+    // The manual shows the figure of `run`, which has other axes than that of `pick`.
+    aftermath(&["report", &scratch.at("out/records.jsonl"), "--out", &scratch.at("run")]).exits(0);
+    let drawn = std::fs::read_to_string(scratch.at("run/tradeoff.svg")).expect("the figure");
     committed(FIGURE, &drawn);
 }
 

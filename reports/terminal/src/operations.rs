@@ -2,34 +2,14 @@
 //! that has a size, and the time until the job runs again if the downtime does not tell it.
 
 use aftermath_record::format::quantity::Quantity;
+use aftermath_record::summary::Row;
+pub use aftermath_record::summary::cost::{has_sizes, overhead};
 use aftermath_record::summary::measure::Extent;
-use aftermath_record::summary::{Row, cost};
-
-/// The settings that give a job a size, as a section and the start of a key.
-const SIZES: [(&str, &str); 3] = [("pipeline", "state_bytes"), ("input", "scale"), ("sizes", "")];
 
 /// The time until the job runs again differs from the downtime if one is so many times the other.
 const DIFFERENT_FACTOR: f64 = 1.5;
 /// Differences below this time are those of a short replay, which the phases show, ns.
 const DIFFERENT_NS: f64 = 1e9;
-
-/// Whether the scenario states the size of its job. Without one, bytes are those of a toy, and only
-/// their ratios mean anything. Records of earlier releases have only the ratios.
-pub fn has_sizes(rows: &[Row]) -> bool {
-    rows.iter().any(states_size) && rows.iter().all(|row| row[Quantity::OverheadBytesPerS].n > 0)
-}
-
-fn states_size(row: &Row) -> bool {
-    let Some(setting) = &row.setting else { return false };
-    SIZES.iter().any(|(section, key)| {
-        setting.get(*section).is_some_and(|lines| lines.iter().any(|line| line.starts_with(key)))
-    })
-}
-
-/// The quantity that stands for the overhead of these rows.
-pub fn overhead(rows: &[Row]) -> Quantity {
-    if has_sizes(rows) { Quantity::OverheadBytesPerS } else { cost::of(rows).quantity }
-}
 
 /// Whether the peak source lag has a column. Beside a job with a size, one that recovers several
 /// times needs it: its lag can add up from fault to fault, which no downtime shows.

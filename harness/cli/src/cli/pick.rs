@@ -46,6 +46,8 @@ pub fn pick(args: &PickArgs, registry: &Registry) -> Result<Exit, UsageError> {
     let mut requirements = requirements.map_err(|error| wrong(harmless(&error)))?;
     if blocks.iter().any(|block| is_application(block.case)) {
         requirements = requirements.for_applications();
+    } else if blocks.iter().all(|block| matches!(block.case, AnyCase::Strategy(_))) {
+        requirements = requirements.for_stream_jobs();
     }
     if !has_history {
         complain(&String::from_iter(args.require.iter().filter_map(|it| bare_share_warning(it))));
@@ -351,7 +353,7 @@ fn trial_json(trial: &Trial, requirements: &Requirements) -> Value {
         Fit::Undecided(why) => ("undecided", std::slice::from_ref(why)),
         Fit::Excluded(why) => ("excluded", std::slice::from_ref(why)),
     };
-    let worst = requirements.quantities().into_iter().map(|quantity| {
+    let worst = requirements.reported().into_iter().map(|quantity| {
         let exact =
             Extent::of(&trial.row, quantity).filter(|extent| extent.certainty == Certainty::Exact);
         (quantity.name().to_owned(), json!(exact.map(|extent| extent.worst as u64)))

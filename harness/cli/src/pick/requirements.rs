@@ -20,6 +20,8 @@ pub struct Requirements {
     pub limits: Vec<(Quantity, Budget)>,
     /// The cost to minimise.
     pub least: Quantity,
+    /// Whether the user named the cost `network`, whose quantity depends on the kind of case.
+    is_least_network: bool,
 }
 
 /// Whether the runs of a case meet the requirements.
@@ -64,6 +66,7 @@ impl Requirements {
             Ok((quantity, budget))
         };
         let limits = limits.iter().map(limit).collect::<Result<_, String>>()?;
+        let is_least_network = Measure::named("network") == Some(least);
         let least = least.quantity(has_history);
         if least.is_benefit() {
             let name = least.name();
@@ -73,7 +76,29 @@ impl Requirements {
         }
         let is_default_guarantee = guarantee.is_none();
         let guarantee = guarantee.or((!has_history).then_some(Claims::ExactlyOnce));
-        Ok(Requirements { guarantee, is_default_guarantee, limits, least })
+        Ok(Requirements { guarantee, is_default_guarantee, limits, least, is_least_network })
+    }
+
+    /// The requirements as they apply to a stream job, in which the cost `network` is the bytes per
+    /// second of the whole job. A share of one hop cannot rank strategies: copying four hops is
+    /// 100 %, and sends twice as much as checkpoints of 200 % at one operator.
+    ///
+    /// A limit on `network` remains that share, as in a budget.
+    #[must_use]
+    pub fn for_stream_jobs(self) -> Requirements {
+        let least = if self.is_least_network { Quantity::OverheadBytesPerS } else { self.least };
+        Requirements { least, ..self }
+    }
+
+    /// The quantities in the JSON of a trial: those that decide, and the share that scripts read
+    /// under `--least network`.
+    pub fn reported(&self) -> Vec<Quantity> {
+        let mut all = self.quantities();
+        let is_of_whole_job = self.is_least_network && self.least == Quantity::OverheadBytesPerS;
+        if is_of_whole_job && !all.contains(&Quantity::BytesPerHopPpm) {
+            all.push(Quantity::BytesPerHopPpm);
+        }
+        all
     }
 
     /// The requirements as they apply to an application, in which `network` means bytes per input.

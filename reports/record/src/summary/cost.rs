@@ -4,6 +4,12 @@
 use crate::format::quantity::Quantity;
 use crate::summary::row::Row;
 
+/// The settings that give a job a size, as a section and the start of a key.
+const SIZES: [(&str, &str); 3] = [("pipeline", "state_bytes"), ("input", "scale"), ("sizes", "")];
+
+/// A row clearly sends more than another if it sends this many times as much.
+const CLEARLY_MORE: f64 = 1.1;
+
 pub struct Cost {
     pub quantity: Quantity,
     pub title: &'static str,
@@ -23,4 +29,43 @@ pub const CPU: Cost = Cost { quantity: Quantity::CpuPerOutput, title: "CPU per o
 /// The cost of these rows, which are of one scenario.
 pub fn of(rows: &[Row]) -> &'static Cost {
     if rows.iter().any(Row::is_real) { &CPU } else { &TRAFFIC }
+}
+
+/// Whether the scenario states the size of its job. Without one, bytes are those of a toy, and only
+/// their ratios mean anything. Records of earlier releases have only the ratios.
+pub fn has_sizes(rows: &[Row]) -> bool {
+    rows.iter().any(states_size) && rows.iter().all(|row| row[Quantity::OverheadBytesPerS].n > 0)
+}
+
+fn states_size(row: &Row) -> bool {
+    let Some(setting) = &row.setting else { return false };
+    SIZES.iter().any(|(section, key)| {
+        setting.get(*section).is_some_and(|lines| lines.iter().any(|line| line.starts_with(key)))
+    })
+}
+
+/// The quantity that stands for the overhead of these rows.
+pub fn overhead(rows: &[Row]) -> Quantity {
+    if has_sizes(rows) { Quantity::OverheadBytesPerS } else { of(rows).quantity }
+}
+
+/// The quantity by which a figure calls one of these rows the cheapest. A share of one hop is easier
+/// to read than bytes per second, so it is used unless the whole job ranks two strategies the other
+/// way round.
+pub fn for_ranking(rows: &[Row]) -> Quantity {
+    let means = |row: &Row| {
+        row[Quantity::BytesPerHopPpm].mean().zip(row[Quantity::OverheadBytesPerS].mean())
+    };
+    for case in rows.chunk_by(|a, b| a.case == b.case) {
+        let costs: Vec<(f64, f64)> = case.iter().filter_map(means).collect();
+        for (share, bytes) in &costs {
+            let only_looks_dearer = |(other_share, other_bytes): &(f64, f64)| {
+                other_share > share && CLEARLY_MORE * other_bytes < *bytes
+            };
+            if costs.iter().any(only_looks_dearer) {
+                return Quantity::OverheadBytesPerS;
+            }
+        }
+    }
+    of(rows).quantity
 }

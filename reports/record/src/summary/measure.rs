@@ -88,7 +88,7 @@ impl Axes {
     /// stream job is, by its recovery time and the bytes that it writes.
     pub fn quantities(self, rows: &[Row]) -> [Quantity; 2] {
         let has_history = rows.iter().any(|row| row.history.is_some());
-        let overhead = if has_history { Quantity::BytesPerWrite } else { cost::of(rows).quantity };
+        let overhead = if has_history { Quantity::BytesPerWrite } else { cost::for_ranking(rows) };
         let recovery = Quantity::NormalAgain;
         let is_measured = rows.iter().any(|row| Extent::of(row, recovery).is_some());
         let time = if is_measured { recovery } else { Quantity::Stopped };

@@ -84,7 +84,8 @@ impl<'a> Overview<'a> {
         let is_one_case = rows.iter().all(|row| row.case == rows[0].case);
         let cheapest_first = is_measured && (is_one_case || columns.len() > 1);
         if cheapest_first {
-            let traffic = |line: &Line| line.mean(Quantity::BytesPerHopPpm).unwrap_or(0.0);
+            let overhead = cost::overhead(rows);
+            let traffic = |line: &Line| line.mean(overhead).unwrap_or(0.0);
             sort_by(&mut lines, |a, b| traffic(a).total_cmp(&traffic(b)));
         }
         Overview { columns, lines, cheapest_first, left_out }

@@ -50,7 +50,8 @@ No limit on downtime, recovery time or memory is confirmed if the tuples kept fo
 uptime. A limit on either time is also tried with the faults late in the stream.
 
 Limits are written as the budgets of `check`. `aftermath list quantities` lists the quantities
-and their short names.
+and their short names. For a stream job, `--least network` ranks by the bytes per second of the
+whole job, whereas a limit on `network` is a share of the data on one hop.
 
 Examples:
   aftermath pick scenarios/tradeoff.toml --seeds 0..1 --case timing.interval=1s \\
