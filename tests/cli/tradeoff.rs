@@ -247,7 +247,7 @@ fn wrong_requirements_are_rejected_before_any_run() {
         (["--least", "netwrk"], "did you mean `network`?"),
         (["--least", "throughput.per_s"], "more is better"),
         (["--require", "latency.p99 < 1s"], "measures it; use `latency`"),
-        (["--least", "checkpoint.duration"], "set `network.credits`"),
+        (["--least", "checkpoint.barrier_delay"], "set `network.credits`"),
         (["--confirm", "0"], "not a positive integer"),
         (["--confirm", "99999999"], "exceed the limit"),
         (["--seeds", "18446744073709551614"], "no fresh seeds"),

@@ -4,6 +4,7 @@
 
 use crate::support::effort::seed_range;
 use crate::support::{SMALL, campaign, case, judge, parse, run_one, text_of};
+use aftermath_record::quantity::Quantity;
 use aftermath_record::record::{BackPressure, Record, Status};
 use aftermath_runner::dataflow::sweep::{Lengths, Sweep};
 use aftermath_runner::dataflow::world::Ended;
@@ -39,6 +40,21 @@ fn credits_that_never_run_out_change_no_event() {
         assert_eq!(without.back_pressure, None);
         assert_eq!(with.back_pressure.map(|it| (it.blocked_ns, it.source_lag_ns)), Some((0, 0)));
         assert_eq!((with.trace_hash, with.overhead), (without.trace_hash, without.overhead));
+    }
+}
+
+/// A coordinated checkpoint takes two saves of 5 ms: those of the tasks, and then the pointer.
+#[test]
+fn checkpoints_have_a_duration_with_and_without_credits() {
+    for credits in [0, 1_000] {
+        let scenario = scenario(&small("", credits, ""));
+        for (strategy, saves) in
+            [("checkpoint-rollback", Some(2)), ("passive-standby", Some(1)), ("amnesia", None)]
+        {
+            let record = judge(&scenario, case(&scenario, "base", strategy), 1);
+            let duration = Quantity::CheckpointDuration.read(&record);
+            assert_eq!(duration.map(|ns| ns.at_least() / (5 * MS)), saves, "{strategy}");
+        }
     }
 }
 

@@ -70,6 +70,7 @@ pub fn record(scenario: &str, case: &str, strategy: &str, seed: u64) -> Record {
         rescaling: None,
         planned_stop: None,
         back_pressure: None,
+        checkpoint_ns: None,
         source_lag: None,
         tuples_needed: None,
         rows_left_out: 0,

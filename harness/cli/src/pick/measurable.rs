@@ -75,12 +75,12 @@ fn is_of_rescaling(quantity: Quantity) -> bool {
 }
 
 fn is_of_strategies(quantity: Quantity) -> bool {
+    use Quantity::{CheckpointDuration, MessagesPerCheckpoint, Restarts, SavedBytes};
     use Quantity::{LatencyRise, PeakSourceBacklog, PeakSourceLag, TuplesNeeded};
     use Quantity::{Machines, OverheadBytesPerS, RunningAgain, SavedBytesPerS};
-    use Quantity::{MessagesPerCheckpoint, Restarts, SavedBytes};
     // The hosts of a service can book CPU time.
     (OF_STRATEGIES_ONLY.contains(&quantity) && quantity != Quantity::Cpu)
-        || matches!(quantity, SavedBytes | MessagesPerCheckpoint | Restarts)
+        || matches!(quantity, SavedBytes | MessagesPerCheckpoint | CheckpointDuration | Restarts)
         || matches!(quantity, RunningAgain | Machines | OverheadBytesPerS | SavedBytesPerS)
         || matches!(quantity, PeakSourceLag | PeakSourceBacklog | TuplesNeeded | LatencyRise)
         || quantity.needs_credits()

@@ -5,6 +5,7 @@ use crate::judge::conditions::conditions;
 use crate::judge::coverage::coverage;
 use crate::judge::impact::{FaultFacts, rate};
 use crate::judge::metrics::back_pressure::back_pressure;
+use crate::judge::metrics::checkpoints;
 use crate::judge::metrics::overhead::overhead;
 use crate::judge::metrics::planned_stop::planned_stop;
 use crate::judge::metrics::rescaling::rescaling;
@@ -71,6 +72,7 @@ pub fn record_with(
         rescaling: rescaling(run, stop),
         planned_stop: stop.map(|stop| stop.times),
         back_pressure: back_pressure(run),
+        checkpoint_ns: checkpoints::mean_duration(run),
         source_lag: Some(source_lag(run, reference, &standstills, reference_facts.overloaded)),
         overhead: overhead(reference),
         witnesses: verdict.witnesses,

@@ -328,9 +328,8 @@ quantities! {
     Blocked "back_pressure.blocked", Nanoseconds, No, BackPressure b => b.blocked_ns;
     /// The most items in the input queue of one machine; needs `network.credits`.
     Queue "back_pressure.queue", Count, No, BackPressure b => b.queue;
-    /// Mean time from the trigger of a checkpoint until it is complete, or else of a save; needs
-    /// `network.credits`.
-    CheckpointDuration "checkpoint.duration", Nanoseconds, No, BackPressure b => b.checkpoint_ns;
+    /// Mean time from the trigger of a checkpoint until it is complete, or else of a save.
+    CheckpointDuration "checkpoint.duration", Nanoseconds, No, Run r => checkpoint_duration(r);
     /// Mean time from the trigger of a checkpoint until the last task has all its barriers; needs
     /// `network.credits`.
     BarrierDelay "checkpoint.barrier_delay", Nanoseconds, No, BackPressure b => b.barrier_delay_ns;
@@ -428,6 +427,11 @@ fn latency_rise(record: &Record) -> Option<u64> {
     let has_caught_up =
         record.running_again().ns().is_some() && !matches!(record.caught_up(), Time::MoreThanNs(_));
     has_caught_up.then(|| record.conditions.latency_rise_ns.unwrap_or(0))
+}
+
+/// The mean duration of a checkpoint. Records of earlier releases have it only under back-pressure.
+fn checkpoint_duration(record: &Record) -> Option<u64> {
+    record.checkpoint_ns.or_else(|| record.back_pressure?.checkpoint_ns)
 }
 
 /// The peak backlog, which is only a lower bound if the peak lag is one.

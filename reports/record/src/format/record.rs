@@ -305,6 +305,10 @@ pub struct Record {
     /// The effects of bounded buffers; `None` if `network.credits` is not set.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub back_pressure: Option<BackPressure>,
+    /// The mean time from the trigger of a checkpoint until it is complete, or without triggers the
+    /// mean time of a save. `None` if there was no checkpoint, and in records of earlier releases.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub checkpoint_ns: Option<u64>,
     /// How far the job fell behind its input; `None` if the run tests no strategy, and in records
     /// of earlier releases.
     #[serde(default, skip_serializing_if = "Option::is_none")]

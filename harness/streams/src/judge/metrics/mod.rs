@@ -21,6 +21,7 @@
 
 mod arbitrary;
 pub mod back_pressure;
+pub mod checkpoints;
 pub mod disruption;
 pub mod idle;
 pub mod load;

@@ -102,7 +102,7 @@ pub struct MachineLog {
     pub trace_lines: u64,
 }
 
-/// The effects of `network.credits`. Without it, nothing is recorded.
+/// The effects of `network.credits`. Without it, only the saves are recorded.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct FlowLog {
     /// The longest time by which a source emitted an input late, ns.

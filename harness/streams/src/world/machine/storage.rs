@@ -111,9 +111,7 @@ impl Machine {
         self.meter_save(now, scope, bytes);
         let serialized = now + self.serialize(now, bytes);
         let done = self.durable_at(serialized, bytes);
-        if self.plan.credits > 0 {
-            self.log.flow.saves.push(SaveRequest { at: now, done, bytes });
-        }
+        self.log.flow.saves.push(SaveRequest { at: now, done, bytes });
         if scope == Scope::Local {
             self.storage.writing.retain(|(done, _)| *done > now);
             self.storage.writing.push((done, key.slot));

@@ -91,6 +91,7 @@ fn full() -> Vec<Record> {
         Some(crate::format::record::PlannedStop { at_ns: 1, running_again: time, disruption });
     record.source_lag = Some(crate::format::record::SourceLag { peak: time, peak_backlog: 1 });
     record.tuples_needed = Some(1);
+    record.checkpoint_ns = Some(1);
     record.back_pressure = Some(BackPressure {
         source_lag_ns: 1,
         blocked_ns: 1,
