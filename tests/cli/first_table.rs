@@ -47,6 +47,30 @@ fn a_stepped_fault_has_its_best_mean_and_worst_and_the_worst_can_be_replayed() {
 }
 
 #[test]
+fn a_wide_result_is_one_table_whose_long_names_keep_out_of_the_margin() {
+    let job = COMMITS.replace("{ count = 20 }", "{ count = 20 }, state_bytes = { count = '6MB' }");
+    let cases = "[[case]]\nname = 'exactly once, JobManager, if HA'\n\
+                 [[case]]\nname = 'at least once, JobManager, if HA'\nset = { 'sink.kind' = 'append' }\n";
+    let scratch = Scratch::new("first-table-wide");
+    let path = scratch.write("job.toml", format!("{job}{STEPPED}{cases}"));
+    let ran = aftermath_at(80, &["run", &path, "--out", &scratch.at("out")]).exits(0);
+    assert_fits(&ran, 80);
+    let table = ran.stdout.split("\n\n").find(|part| part.contains("duplicates")).expect("a table");
+    let titles: Vec<&str> = table.lines().next().expect("titles").split_whitespace().collect();
+    assert_eq!(
+        titles,
+        ["duplicates", "downtime", "runs", "recovery", "overhead", "mean"],
+        "{table}"
+    );
+    assert_eq!(table.matches("\n    JobManager, if HA\n").count(), 2, "{table}");
+    assert!(table.ends_with("(in the report: machines and peak source lag)"), "{table}");
+    let summary = text_of(&scratch.at("out/summary.md"));
+    for title in ["machines", "peak source lag", "runs again", "checkpoint duration"] {
+        assert!(summary.contains(&format!("| {title} |")), "{title}: {summary}");
+    }
+}
+
+#[test]
 fn the_worst_of_several_faults_is_only_the_worst_found() {
     let second =
         "for = '10s'\n[[fault]]\nprocess-crash = { node = 'count' }\nat = '250s'\nfor = '1s'\n";
@@ -96,7 +120,10 @@ fn a_job_with_sizes_has_bytes_per_second_machines_and_the_lag_of_its_source() {
     let job = COMMITS.replace("capacity_per_s = { count = 20 }", sizes);
     let fault = "[[fault]]\nmachine-loss = { node = 'count' }\nat = '140s'\n";
     let scratch = Scratch::new("first-table-sizes");
-    let printed = run(&scratch, &format!("{job}{fault}"));
+    let path = scratch.write("job.toml", format!("{job}{fault}"));
+    let printed =
+        aftermath_at(100, &["run", &path, "--out", &scratch.at("out")]).exits(0).unwrapped();
+    assert!(!printed.contains("in the report"), "{printed}");
     for part in ["source lag", "machines", " 10 MB/s "] {
         assert!(printed.contains(part), "{part}: {printed}");
         let page = text_of(&scratch.at("out/report.html")).replace("&#x2f;", "/");

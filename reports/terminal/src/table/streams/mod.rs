@@ -41,7 +41,7 @@ pub(super) fn render(report: &Report, rows: &[Row], screen: Screen) -> String {
     let shown = plain.as_deref().unwrap_or(rows);
     let overview = Overview::in_one_column(shown, LINES_MAX);
     let mut text = format!("{}\n\n", heading(rows, colour));
-    text += &numbers::tables(report, &overview, shown, screen);
+    text += &numbers::table(report, &overview, shown, screen);
     text += &left_out(&overview);
     text.push('\n');
     text += &verdicts(report, rows, colour);

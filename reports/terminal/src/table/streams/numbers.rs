@@ -1,19 +1,19 @@
-//! The columns of a stream job's table, and how they give way until a row fits into one line.
+//! The columns of a stream job's table, and how they give way until the table fits the screen.
 //!
-//! First the counts that are zero everywhere go, since the sentence below the table says as much.
-//! Then counts show only their worst value. If that is still too wide, the counts, the times and the
-//! costs are divided among several tables.
+//! There is always one table. The report has the columns that it leaves out, and a count that is
+//! above zero is never among those.
 
-use crate::fields::{Field, Table};
-use crate::grid::Cell;
+use crate::fields::{Field, Role, Table};
+use crate::grid::{Cell, DIM, wrap};
 use crate::history_summary::Finding;
 use crate::screen::Screen;
-use crate::table::text::{subtitle, write_from};
+use crate::table::text::{paragraph, subtitle, write_from};
 use crate::{cells, operations, worst};
 use aftermath_record::format::quantity::Quantity;
 use aftermath_record::format::record::Status;
 use aftermath_record::summary::overview::{Line, Overview};
 use aftermath_record::summary::{Report, Row};
+use aftermath_record::words::{list, title};
 use unicode_width::UnicodeWidthStr;
 
 /// The counts. The first [`USUAL_COUNTS`] have a column even if they are zero.
@@ -57,7 +57,43 @@ struct Column {
     statistic: Statistic,
 }
 
-/// What the tables of one scenario are made of.
+/// A way to make the table narrower.
+#[derive(Clone, Copy)]
+enum Saving {
+    /// Omits the counts that are zero everywhere, since the sentence below the table says as much.
+    ZeroCounts,
+    MeansOfCounts,
+    MeansOfTimes,
+    WrapNames,
+    Omit(Quantity),
+}
+
+/// The savings in the order in which they are made.
+const SAVINGS: [Saving; 10] = [
+    Saving::ZeroCounts,
+    Saving::MeansOfCounts,
+    Saving::Omit(Quantity::Machines),
+    Saving::Omit(Quantity::PeakSourceLag),
+    Saving::Omit(Quantity::RunningAgain),
+    Saving::WrapNames,
+    Saving::MeansOfTimes,
+    Saving::Omit(Quantity::OverheadBytesPerS),
+    Saving::Omit(Quantity::BytesPerHopPpm),
+    Saving::Omit(Quantity::LagMean),
+];
+
+/// The width at which names wrap, if they must. That of every built-in strategy fits.
+const WRAPPED_NAME: usize = 21;
+
+/// The shape of a table.
+struct Arrangement {
+    columns: Vec<Column>,
+    name_width: usize,
+    /// The times and costs that only the report has.
+    omitted: Vec<Quantity>,
+}
+
+/// What the table of one scenario is made of.
 struct Sheet<'a> {
     report: &'a Report,
     overview: &'a Overview<'a>,
@@ -77,41 +113,52 @@ pub(super) fn mark(report: &Report, row: &Row) -> Option<Finding> {
 }
 
 /// The numbers of the lines of an overview, which has one column of `rows`.
-pub(super) fn tables(report: &Report, overview: &Overview, rows: &[Row], screen: Screen) -> String {
+pub(super) fn table(report: &Report, overview: &Overview, rows: &[Row], screen: Screen) -> String {
     let sheet = Sheet { report, overview, rows, screen };
-    let tables: Vec<String> =
-        sheet.arrangement().iter().map(|columns| sheet.write(columns, screen)).collect();
-    tables.join("\n")
+    let arrangement = sheet.arrange(&sheet.needed_savings());
+    let mut text = sheet.write(&arrangement, screen);
+    if !arrangement.omitted.is_empty() {
+        let titles = arrangement.omitted.iter().map(|quantity| title(*quantity).to_owned());
+        let note = format!("(in the report: {})", list(titles.collect()));
+        text += &paragraph(&note, 2, DIM, screen.colour);
+    }
+    text
 }
 
 impl Sheet<'_> {
-    /// The columns of each table.
-    fn arrangement(&self) -> Vec<Vec<Column>> {
-        let usual = self.counts(USUAL_COUNTS);
-        let occurring = self.counts(0);
-        let worst_only: Vec<Column> = occurring.iter().map(Column::without_mean).collect();
-        let times = self.times();
-        let costs = self.costs();
-        for counts in [&usual, &occurring, &worst_only] {
-            let columns = [&counts[..], &times, &costs].concat();
-            if self.fits(&columns) {
-                return vec![columns];
+    /// Starts with all savings, and takes back each that the screen has room for, the most painful
+    /// first.
+    fn needed_savings(&self) -> Vec<Saving> {
+        let mut needed = SAVINGS.to_vec();
+        for nth in (0..SAVINGS.len()).rev() {
+            let saving = needed.remove(nth);
+            if !self.fits(&self.arrange(&needed)) {
+                needed.insert(nth, saving);
             }
         }
-        if !self.fits(&times) {
-            // The names are so long that the grid has to put them above their numbers.
-            return vec![[occurring, times, costs].concat()];
-        }
-        // Times are weighed against costs, so the tables are filled from the last one.
-        let mut tables: Vec<Vec<Column>> = Vec::new();
-        for group in [costs, times, occurring].into_iter().filter(|group| !group.is_empty()) {
-            let joined = tables.first().map(|first| [&group[..], first].concat());
-            match joined.filter(|joined| self.fits(joined)) {
-                Some(joined) => tables[0] = joined,
-                None => tables.insert(0, group),
+        needed
+    }
+
+    fn arrange(&self, savings: &[Saving]) -> Arrangement {
+        let mut counts = self.counts(USUAL_COUNTS);
+        let mut others = [self.times(), self.costs()].concat();
+        let mut name_width = usize::MAX;
+        let mut omitted = Vec::new();
+        for saving in savings {
+            match *saving {
+                Saving::ZeroCounts => counts = self.counts(0),
+                Saving::MeansOfCounts => counts = counts.iter().map(Column::without_mean).collect(),
+                Saving::MeansOfTimes => others = others.iter().map(Column::without_mean).collect(),
+                Saving::WrapNames => name_width = WRAPPED_NAME,
+                Saving::Omit(quantity) => {
+                    if let Some(at) = others.iter().position(|column| column.quantity == quantity) {
+                        others.remove(at);
+                        omitted.push(quantity);
+                    }
+                }
             }
         }
-        tables
+        Arrangement { columns: [counts, others].concat(), name_width, omitted }
     }
 
     /// The first `always` counts, and the others if a run has any.
@@ -163,17 +210,18 @@ impl Sheet<'_> {
         Column { quantity, title, statistic }
     }
 
-    /// Whether each row takes one line of the screen.
-    fn fits(&self, columns: &[Column]) -> bool {
-        let text = self.write(columns, Screen { width: usize::MAX, colour: false });
-        text.lines().all(|line| line.width() <= self.screen.width)
+    fn fits(&self, arrangement: &Arrangement) -> bool {
+        let text = self.write(arrangement, Screen { width: usize::MAX, colour: false });
+        // The titles span the table. The name of a case may be longer, and wraps by itself.
+        text.lines().next().is_none_or(|titles| titles.width() <= self.screen.width)
     }
 
-    fn write(&self, columns: &[Column], screen: Screen) -> String {
+    fn write(&self, arrangement: &Arrangement, screen: Screen) -> String {
+        let Arrangement { columns, name_width, .. } = arrangement;
         let mut table = Table::new();
         let mut case = None;
         for line in &self.overview.lines {
-            let mut fields = vec![Field::text("", self.name(line))];
+            let mut fields = vec![Field::new("", Role::Text, self.name(line, *name_width))];
             fields.extend(columns.iter().map(|column| self.field(column, line.rows[0])));
             // Strategies of one case stand below its name.
             if line.case != case {
@@ -185,13 +233,21 @@ impl Sheet<'_> {
         write_from(0, &table, screen)
     }
 
-    /// The name of a line. The sign of its verdict stands in the margin.
-    fn name(&self, line: &Line) -> Cell {
-        let indent = SPACE.repeat(if line.case.is_some() { 2 } else { 1 });
-        match mark(self.report, line.rows[0]) {
-            Some(mark) => Cell::of_class(format!("{}{indent}{}", mark.sign, line.name), mark.class),
-            None => format!("{SPACE}{indent}{}", line.name).into(),
+    /// The name of a line, wrapped at `width`. Only the sign of its verdict stands in the margin.
+    fn name(&self, line: &Line, width: usize) -> Vec<Cell> {
+        let indent = if line.case.is_some() { "  " } else { " " };
+        let mark = mark(self.report, line.rows[0]);
+        let sign = mark.as_ref().map_or(' ', |mark| mark.sign);
+        let mut cells = Vec::new();
+        for part in wrap(&line.name, width) {
+            let margin = if cells.is_empty() { sign.to_string() } else { " ".repeat(3) };
+            let text = format!("{margin}{indent}{part}").replace(' ', SPACE);
+            cells.push(match &mark {
+                Some(mark) => Cell::of_class(text, mark.class),
+                None => text.into(),
+            });
         }
+        cells
     }
 
     fn field(&self, column: &Column, row: &Row) -> Field {
