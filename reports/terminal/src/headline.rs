@@ -81,11 +81,17 @@ fn outcome_sentences(rows: &[Row]) -> (String, Vec<String>) {
     let opening = faults(rows).map_or_else(String::new, |faults| format!("{faults}, "));
     let common = common_outcome(largest, overview);
     let harm = common.as_ref().and_then(|_| worst_harm(overview));
-    let outcomes = common.unwrap_or_else(|| one_by_one(&groups));
+    let mut outcomes = common.unwrap_or_else(|| one_by_one(&groups));
     let compared: Vec<&Row> = largest.lines.iter().flat_map(|line| &line.rows).copied().collect();
     let is_comparable = |row: &&Row| !row.is_of_service() && !row.is_unproven();
     let can_compare = largest.lines.len() > 1 && compared.iter().all(is_comparable);
     let numbers = contrast::of(&compared, rows).filter(|_| can_compare);
+    // The reader looks for the lines that did no harm, however few they are.
+    if let Some(exact) = unnamed_exactly_once(&groups) {
+        let exact: Vec<&Row> = exact.lines.iter().flat_map(|line| &line.rows).copied().collect();
+        outcomes =
+            format!("{} delivered every output exactly once; {outcomes}", names(&exact, rows));
+    }
     let is_common = largest.lines.len() as f64 >= NEARLY_ALL * overview.lines.len() as f64;
     let all_held = rows.iter().all(|row| row.verdict() == Status::Held && !row.lacks_runs);
     let (first, second) = match numbers {
@@ -97,6 +103,17 @@ fn outcome_sentences(rows: &[Row]) -> (String, Vec<String>) {
         None => (outcomes, None),
     };
     (words::capital(&format!("{opening}{first}.")), second.into_iter().chain(harm).collect())
+}
+
+/// The group that is exactly once in every column, unless the sentence on outcomes is about it
+/// anyway. That sentence has the largest group, or the worst ones if each has a single line.
+fn unnamed_exactly_once<'a>(groups: &'a [Group<'a>]) -> Option<&'a Group<'a>> {
+    let exactly_once = Outcome { delivery: Delivery::ExactlyOnce, wrong: false };
+    let unnamed = match groups[0].lines.len() {
+        1 => &groups[..groups.len().saturating_sub(NAMED_MAX)],
+        _ => &groups[1..],
+    };
+    unnamed.iter().find(|group| group.outcomes.iter().all(|outcome| *outcome == exactly_once))
 }
 
 /// ", except for amnesia", if a range of numbers leaves out the rows with another outcome.
@@ -353,6 +370,20 @@ mod tests {
         assert_eq!(worst(&runs), "steady: of 800 outputs, 29.5 lost and 1 wrong.");
         let share = "amnesia: of 800 outputs, 2 lost, in 1 of 2 runs, and 250 wrong.";
         assert_eq!(worst(&runs[..2]), share);
+    }
+
+    #[test]
+    fn the_only_case_that_is_exactly_once_comes_first() {
+        let mut records = ["a", "b", "c", "exact"].map(|case| sample::record("s", case, "x", 1));
+        for record in &mut records {
+            record.faults.push(sample::crash(300, Some(400)));
+            record.counts.duplicates = u64::from(record.run.case != "exact");
+        }
+        let opening = "With a crashed process, exact delivered every output exactly once; ";
+        assert!(said(&records).1.starts_with(&format!("{opening}three of four cases")));
+        records[0].counts.lost = 1;
+        records[1].counts.wrong = 1;
+        assert!(said(&records).1.starts_with(&format!("{opening}b delivered")));
     }
 
     #[test]
