@@ -25,7 +25,8 @@ use aftermath_terminal::columns;
 use aftermath_terminal::explain::explain;
 use aftermath_terminal::failure::Failure;
 use aftermath_terminal::fields::{Field, Role, Table, means, means_and_ranges};
-use aftermath_terminal::headline::{drawn_verdicts, headline};
+use aftermath_terminal::guarantees::GuaranteeCosts;
+use aftermath_terminal::headline::{drawn_verdicts, faults, headline};
 use aftermath_terminal::phases::{PHASES, Phases};
 use aftermath_terminal::steps::steps;
 use aftermath_terminal::systems::{Systems, has_model, scenario_title};
@@ -103,6 +104,7 @@ pub(crate) fn fill(template: &str, values: Value) -> Result<String, RenderError>
     let templates = [
         ("report.html", include_str!("../templates/report.html")),
         ("comparison.html", include_str!("../templates/comparison.html")),
+        ("guarantees.html", include_str!("../templates/guarantees.html")),
         ("history.html", include_str!("../templates/history.html")),
         ("outputs.html", include_str!("../templates/outputs.html")),
         ("swept.html", include_str!("../templates/swept.html")),
@@ -144,7 +146,15 @@ fn scenario(rows: &[Row], report: &Report) -> Result<Value, RenderError> {
     let example = report.example(rows);
     let example = example.map(|told| picture(&told.run, &told.timeline)).transpose()?.flatten();
     let covered = report.coverage.iter().filter(|coverage| coverage.scenario == *name);
+    let guarantees = GuaranteeCosts::of(rows);
+    // The price of exactly once is the headline, unless a verdict or a matrix is the news.
+    let guarantees_lead = guarantees.as_ref().is_some_and(|costs| costs.price.is_some())
+        && rows.iter().all(|row| report.verdict_of(row) == Status::Held)
+        && !figures::tradeoff::has_matrix(rows);
     Ok(context! {
+        guarantees => Serde(guarantees),
+        guarantees_lead,
+        faults => faults(rows),
         verdicts => drawn_verdicts(rows),
         coverage => covered.map(coverage).collect::<Vec<_>>(),
         phases => Serde(by_row(rows, one_case.is_none(), phases)),

@@ -2,6 +2,7 @@
 //!
 //! | figure | file |
 //! |---|---|
+//! | what each guarantee costs | `guarantees` |
 //! | outcome and cost of each strategy | `outcome`, with the curves of `curve` |
 //! | the phases of each recovery, as stacked bars | `phases` |
 //! | a run around its fault | `diagram`, with the texts of `labels` |
@@ -17,6 +18,7 @@
 mod curve;
 mod dataflow;
 mod diagram;
+mod guarantees;
 mod heat_map;
 pub(crate) mod history;
 mod labels;
@@ -45,7 +47,8 @@ use aftermath_record::words::full_run_name;
 use aftermath_terminal::systems::Systems;
 
 /// The kinds of figures, as in the names of their files; the last four are of earlier versions.
-const KINDS: [&str; 14] = [
+const KINDS: [&str; 15] = [
+    "guarantees",
     "systems",
     "outcome",
     "tradeoff",
@@ -119,7 +122,7 @@ pub(crate) fn svg_for_page(scene: &Scene) -> Result<String, RenderError> {
     paint::svg(scene).map(|svg| style::for_page(&svg)).map_err(RenderError)
 }
 
-/// The figures that a report has as files: up to three for each scenario with reference runs, one
+/// The figures that a report has as files: up to four for each scenario with reference runs, one
 /// for each traced run that the page shows, those of the scenarios with histories, one for each
 /// finding of a sweep, and the comparison of systems.
 pub fn figures(report: &Report) -> Vec<Figure> {
@@ -129,6 +132,7 @@ pub fn figures(report: &Report) -> Vec<Figure> {
         Systems::of(report).map(|compared| figure("systems", 0, systems::systems(&compared)));
     let mut list = Vec::from_iter(compared);
     for (nth, rows) in streams.iter().enumerate() {
+        list.extend(guarantees::guarantees(rows).map(|scene| figure("guarantees", nth, scene)));
         list.push(figure("outcome", nth, outcome::outcome(report, rows)));
         list.push(figure("tradeoff", nth, tradeoff::tradeoff(rows, report.axes)));
         list.extend(phases::phases(rows).map(|scene| figure("phases", nth, scene)));

@@ -6,6 +6,7 @@ use super::text::lines;
 use crate::font::{self, Weight, width_in};
 use crate::scene::{Anchor, Colour, Rect, Scene};
 use crate::style::{INK, LINE, NORMAL, OCHRE, PAPER, RED, SMALL, SOFT, TEAL, VIOLET};
+use aftermath_record::outcome::Badge;
 use aftermath_record::overview::{Line, Overview, SHOWN_MAX};
 use aftermath_record::row::Row;
 use aftermath_record::summary::Report;
@@ -144,12 +145,7 @@ fn badges(scene: &mut Scene, (x, y): (i32, i32), row: &Row) -> i32 {
     let mut bottom = y;
     let mut end = x;
     for badge in row.outcome().badges() {
-        let colour = colour(badge.class);
-        scene.rect(Rect(x, bottom, x + 18, bottom + 18), colour);
-        let sign = badge.sign.to_string();
-        scene.bold((x + 9, bottom + 14), &sign, 14, PAPER, Anchor::Middle);
-        scene.bold((x + 24, bottom + 14), badge.words, 13, colour, Anchor::Start);
-        end = end.max(x + 24 + width_in(Weight::Bold, badge.words, 13) + 10);
+        end = end.max(draw_badge(scene, (x, bottom), badge) + 10);
         bottom += 20;
     }
     for harm in row.harms() {
@@ -160,7 +156,16 @@ fn badges(scene: &mut Scene, (x, y): (i32, i32), row: &Row) -> i32 {
     end
 }
 
-fn colour(class: &str) -> Colour {
+/// Draws a badge from its upper left corner, and returns where its words end.
+pub(super) fn draw_badge(scene: &mut Scene, (x, y): (i32, i32), badge: Badge) -> i32 {
+    let colour = colour(badge.class);
+    scene.rect(Rect(x, y, x + 18, y + 18), colour);
+    scene.bold((x + 9, y + 14), &badge.sign.to_string(), 14, PAPER, Anchor::Middle);
+    scene.bold((x + 24, y + 14), badge.words, 13, colour, Anchor::Start);
+    x + 24 + width_in(Weight::Bold, badge.words, 13)
+}
+
+pub(super) fn colour(class: &str) -> Colour {
     match class {
         "same" => TEAL,
         "more" => OCHRE,

@@ -7,6 +7,7 @@ use aftermath_record::summary::{Report, Row};
 use aftermath_record::words::shown_case;
 use aftermath_terminal::columns;
 use aftermath_terminal::fields::{Field, Table, means, means_and_ranges};
+use aftermath_terminal::guarantees::GuaranteeCosts;
 use aftermath_terminal::remarks;
 use aftermath_terminal::worst::{self, WorstRun};
 use aftermath_terminal::{cells, history_summary};
@@ -45,7 +46,14 @@ pub(super) fn render(report: &Report, rows: &[Row]) -> String {
     let legend = legend.map_or_else(String::new, |legend| format!("{legend}\n\n"));
     let text = format!("{}\n{}{legend}{notes}", write(&table), other_rows(rows.len()));
     let replays = if is_of_streams { worst_runs(rows) } else { String::new() };
-    format!("{}\n\n{replays}{}", text.trim_end(), outputs::render(rows))
+    format!("{}{}\n\n{replays}{}", guarantees(rows), text.trim_end(), outputs::render(rows))
+}
+
+/// What each guarantee costs; empty unless the rows have all three.
+fn guarantees(rows: &[Row]) -> String {
+    let Some(costs) = GuaranteeCosts::of(rows) else { return String::new() };
+    let sentences = costs.price.as_deref().into_iter().chain(costs.notes.iter().copied());
+    format!("{}\n{}\n", write(&costs.table()), String::from_iter(sentences.map(item)))
 }
 
 /// The commands for the longest downtime of each row whose worst case is shown, folded.

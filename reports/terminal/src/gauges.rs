@@ -61,7 +61,7 @@ pub fn of(line: &Line, overview: &Overview, rows: &[Row]) -> [Gauge; 3] {
 }
 
 /// The gauge of a quantity whose full bar stands for `full`.
-fn gauge(row: &Row, quantity: Quantity, full: f64) -> Gauge {
+pub(crate) fn gauge(row: &Row, quantity: Quantity, full: f64) -> Gauge {
     let range = worst::is_shown(row, quantity).then(|| cells::range(row, quantity));
     Gauge {
         title: title(quantity),

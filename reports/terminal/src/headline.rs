@@ -217,7 +217,7 @@ fn in_short(outcomes: &[Outcome]) -> String {
 }
 
 /// "with a lost machine"; `None` if the faults are not known.
-pub(super) fn faults(rows: &[Row]) -> Option<String> {
+pub fn faults(rows: &[Row]) -> Option<String> {
     let kinds = distinct(rows.iter().flat_map(|row| row.faults.iter().cloned()));
     match &kinds[..] {
         // A run that failed has no record of its faults.

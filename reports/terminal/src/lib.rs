@@ -15,6 +15,7 @@
 //! | the worst run beside a mean; an operator's units | [`worst`], [`operations`] |
 //! | the times and costs on the page; the phases of a recovery | [`gauges`], [`phases`] |
 //! | the conditions below a table; all sentences there | [`caveats`], [`remarks`] |
+//! | what each guarantee costs | [`guarantees`] |
 //! | comparing systems across scenarios | [`systems`] |
 //! | the explanation of one run; its timeline as steps | [`explain`](mod@explain), [`steps`] |
 //! | tables and failures, before they have a format | [`fields`], [`failure`] |
@@ -36,6 +37,7 @@ mod fault_phrase;
 pub mod fields;
 pub mod gauges;
 pub mod grid;
+pub mod guarantees;
 pub mod headline;
 pub mod history_summary;
 pub mod operations;

@@ -19,6 +19,7 @@
 //! | the settings that rows share | [`setting`] |
 //! | the overhead beside an outcome: network or CPU time | [`cost`] |
 //! | comparing rows by two quantities | [`measure`], [`frontier`] |
+//! | the rows that compare the three guarantees | [`guarantees`] |
 //! | the faults that met each protocol point | [`coverage`] |
 //! | the sweep of a cluster, step by step | [`step_table`], [`findings`] |
 //!
@@ -31,6 +32,7 @@ pub mod cost;
 pub mod coverage;
 pub mod findings;
 pub mod frontier;
+pub mod guarantees;
 pub mod harm;
 pub mod history_runs;
 pub mod measure;

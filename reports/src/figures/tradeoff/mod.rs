@@ -24,6 +24,7 @@ use aftermath_record::outcome::NO_GUARANTEE;
 use aftermath_record::quantity::Quantity;
 use aftermath_record::row::Row;
 use aftermath_record::words::{list, plural};
+use aftermath_terminal::guarantees::GuaranteeCosts;
 use aftermath_terminal::remarks::varying_overhead;
 use aftermath_terminal::systems::scenario_title;
 use case_name::CaseName;
@@ -251,6 +252,11 @@ fn notes(rows: &[Row], points: &[Point<'_>], drawn: usize) -> Vec<String> {
         [points[0].x, points[0].y].iter().any(|extent| extent.quantity == Quantity::BytesPerHopPpm);
     if let Some(sentence) = varying_overhead(rows).filter(|_| has_overhead) {
         notes.push(format!("{sentence}. This figure shows the worst."));
+    }
+    // Points of different guarantees can coincide, which must not make exactly once look free.
+    if let Some(costs) = GuaranteeCosts::of(rows) {
+        notes.extend(costs.price);
+        notes.extend(costs.notes.iter().map(|note| note.to_string()));
     }
     if points.len() < rows.len() {
         let missing = plural((rows.len() - points.len()) as u64, "row");

@@ -59,7 +59,9 @@ impl Names {
             groups_of.entry(strategy).or_default().insert(&place.group);
         }
         let repeats = groups_of.values().any(|groups| groups.len() > 1);
-        let has_panels = repeats && rows.len() >= 2 * groups.len();
+        let size = |group: &Vec<String>| coordinates.iter().filter(|it| it.group == *group).count();
+        let single = groups.iter().filter(|group| size(group) == 1).count();
+        let has_panels = repeats && rows.len() >= 2 * groups.len() && 2 * single <= groups.len();
         let by_case = is_cluster || (groups_of.len() == 1 && repeats && !has_panels);
         let varied = coordinates.iter().filter_map(|place| Some(place.along?.0.to_owned()));
         let varied = distinct(varied);
@@ -69,7 +71,7 @@ impl Names {
             let group = place.group.join(", ");
             let curve = if by_case && !group.is_empty() {
                 group
-            } else if !has_panels && groups_of[strategy.as_str()].len() > 1 {
+            } else if !has_panels && !group.is_empty() && groups_of[strategy.as_str()].len() > 1 {
                 format!("{strategy}, {group}")
             } else {
                 strategy.clone()

@@ -1,7 +1,7 @@
 //! The elements of terminal text. They replace the control characters in what a user has named.
 
 use crate::fields::{Field, Role};
-use crate::grid::{BOLD, Cell, Column, Stack, clean, layout, paint};
+use crate::grid::{BOLD, Cell, Column, Stack, clean, layout, layout_as_matrix, paint};
 use crate::screen::Screen;
 use aftermath_record::summary::overview::Overview;
 use aftermath_record::words::plural;
@@ -20,6 +20,18 @@ pub fn write(table: &[Vec<Field>], screen: Screen) -> String {
 
 /// A table with another indent than the usual one.
 pub(super) fn write_from(indent: usize, table: &[Vec<Field>], screen: Screen) -> String {
+    write_by(layout, indent, table, screen)
+}
+
+/// A table whose names stay beside their rows, however many cells wrap.
+pub(super) fn write_as_matrix(table: &[Vec<Field>], screen: Screen) -> String {
+    write_by(layout_as_matrix, 2, table, screen)
+}
+
+/// A function that lays out columns and rows at an indent.
+type LayOut = fn(&[(&str, Column)], &[Vec<Stack>], usize, Screen) -> String;
+
+fn write_by(layout: LayOut, indent: usize, table: &[Vec<Field>], screen: Screen) -> String {
     let Some(first) = table.first() else { return String::new() };
     let column = |role| if role == Role::Number { Column::Number } else { Column::Text };
     let columns: Vec<_> = first.iter().map(|field| (&*field.title, column(field.role))).collect();

@@ -1,5 +1,6 @@
 //! The results of a stream job for the terminal: one line of numbers for each strategy, and below
-//! them the guarantees and whatever can change the choice. The page has the rest.
+//! them the guarantees and whatever can change the choice. The page has the rest. If the job
+//! ran under all three guarantees, their comparison comes first.
 //!
 //! ```text
 //!                     lost  duplicates   wrong  downtime  recovery  overhead
@@ -15,14 +16,16 @@ mod sinks;
 #[cfg(test)]
 mod tests;
 
-use super::text::{LINES_MAX, left_out, paragraph};
+use super::text::{LINES_MAX, left_out, paragraph, write_as_matrix};
 use crate::caveats::{self, names};
 use crate::grid::{BOLD, Cell, DIM, clean, paint};
+use crate::guarantees::{GuaranteeCosts, TITLE};
 use crate::screen::Screen;
 use crate::systems::scenario_title;
 use crate::worst::{self, WorstRun};
 use crate::{cells, headline, remarks};
 use aftermath_record::format::quantity::Quantity;
+use aftermath_record::summary::guarantees::ThreeGuarantees;
 use aftermath_record::summary::overview::Overview;
 use aftermath_record::summary::{Report, Row};
 use aftermath_record::words::outcome::Delivery;
@@ -37,10 +40,16 @@ struct Group<'a, T> {
 /// `rows` are those of one scenario.
 pub(super) fn render(report: &Report, rows: &[Row], screen: Screen) -> String {
     let colour = screen.colour;
-    let plain = sinks::plain_rows(report, rows);
+    let plain = sinks::plain_rows(report, &without_compared_transactions(rows));
     let shown = plain.as_deref().unwrap_or(rows);
     let overview = Overview::in_one_column(shown, LINES_MAX);
     let mut text = format!("{}\n\n", heading(rows, colour));
+    if let Some(costs) = GuaranteeCosts::of(rows) {
+        text += &guarantee_costs(&costs, screen);
+        let title =
+            if plain.is_some() { "Each strategy, with a plain sink:" } else { "Each case:" };
+        text += &paragraph(title, 0, BOLD, colour);
+    }
     text += &numbers::table(report, &overview, shown, screen);
     text += &left_out(&overview);
     text.push('\n');
@@ -54,6 +63,23 @@ pub(super) fn render(report: &Report, rows: &[Row], screen: Screen) -> String {
     text += &caveats::as_text(&remarks::decisive(rows));
     text += &notes(rows, colour);
     text + &worst_run(shown, colour)
+}
+
+/// The rows without the transactional one that the comparison of guarantees shows. It has no twin,
+/// and would keep the others from sharing their lines.
+fn without_compared_transactions(rows: &[Row]) -> Vec<Row> {
+    let compared = ThreeGuarantees::of(rows).and_then(|compared| compared.transactional);
+    rows.iter().filter(|row| Some(*row) != compared).cloned().collect()
+}
+
+fn guarantee_costs(costs: &GuaranteeCosts, screen: Screen) -> String {
+    let colour = screen.colour;
+    let mut text = paragraph(&format!("{TITLE}:"), 0, BOLD, colour);
+    text += &write_as_matrix(&costs.table(), screen);
+    text.push('\n');
+    text.extend(costs.price.iter().map(|price| paragraph(price, 2, BOLD, colour)));
+    text.extend(costs.notes.iter().map(|note| paragraph(note, 2, "", colour)));
+    text + "\n"
 }
 
 /// "flights: 200 runs with a lost machine, 21,989 outputs each; numbers are means". The number of

@@ -11,6 +11,7 @@ use crate::table::text::{paragraph, subtitle, write_from};
 use crate::{cells, operations, worst};
 use aftermath_record::format::quantity::Quantity;
 use aftermath_record::format::record::Status;
+use aftermath_record::summary::guarantees::ThreeGuarantees;
 use aftermath_record::summary::overview::{Line, Overview};
 use aftermath_record::summary::{Report, Row};
 use aftermath_record::words::{list, title};
@@ -130,6 +131,10 @@ impl Sheet<'_> {
     /// first.
     fn needed_savings(&self) -> Vec<Saving> {
         let mut needed = SAVINGS.to_vec();
+        if ThreeGuarantees::of(self.rows).is_some() {
+            // The comparison above the table has the latency, so that last saving is made first.
+            needed.rotate_right(1);
+        }
         for nth in (0..SAVINGS.len()).rev() {
             let saving = needed.remove(nth);
             if !self.fits(&self.arrange(&needed)) {

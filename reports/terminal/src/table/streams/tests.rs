@@ -222,3 +222,45 @@ fn checkpoints_that_cost_more_than_a_second_copy_of_the_inputs_have_their_reason
     assert!(passive.starts_with("passive: ") && passive.contains("the outputs"), "{passive}");
     assert!(large.starts_with("large: ") && large.contains("the state in each"), "{large}");
 }
+
+/// [`two_sinks`], and as the last run strategy `c` at a transactional sink.
+fn three_sinks() -> Vec<Record> {
+    let mut records = two_sinks();
+    records.iter_mut().for_each(|record| record.overhead.lag_mean_ns = 2_000_000);
+    let mut committing = crashed("commits", "c", 0);
+    committing.setting.insert("sink".to_owned(), vec!["kind = \"transactional\"".to_owned()]);
+    committing.overhead.lag_mean_ns = 250_000_000;
+    records.push(committing);
+    records
+}
+
+#[test]
+fn the_three_guarantees_are_compared_under_the_strategy_with_transactions() {
+    assert_has(
+        &three_sinks(),
+        &[
+            "at most once a 7 lost 400 ms 0 % 2 ms",
+            "at least once c 60 duplicates 400 ms 0 % 2 ms",
+            "exactly once c nothing 400 ms 0 % 250 ms",
+            "Exactly once with transactions raises the mean latency from 2 ms to 250 ms.",
+            "All but a: at least once, and exactly once if the sink deduplicates.",
+        ],
+    );
+}
+
+#[test]
+fn a_row_that_failed_or_differs_beyond_its_sink_is_no_price_of_exactly_once() {
+    let changes: [fn(&mut Record); 5] = [
+        |record| record.status = Status::Broken,
+        |record| record.counts.duplicates = 1,
+        |record| record.faults[0].met.clear(),
+        |record| record.run.strategy = "other".to_owned(),
+        |record| record.setting.get_mut("timing").unwrap().push("redirect = \"1s\"".to_owned()),
+    ];
+    for (nth, change) in changes.iter().enumerate() {
+        let mut records = three_sinks();
+        change(records.last_mut().unwrap());
+        assert!(!text(&records).contains(TITLE), "change {nth}");
+        assert_has(&records, &["commits"]);
+    }
+}

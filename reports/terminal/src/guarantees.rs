@@ -1,0 +1,104 @@
+//! What each guarantee costs in one stream job, as the terminal, the page, Markdown and the figure
+//! `guarantees` show it.
+
+use crate::fields::{Field, Role, Table};
+use crate::gauges::{Gauge, gauge};
+use crate::grid::{Cell, DIM};
+use crate::{cells, operations};
+use aftermath_record::format::quantity::Quantity;
+use aftermath_record::summary::Row;
+use aftermath_record::summary::guarantees::ThreeGuarantees;
+use aftermath_record::summary::harm::Harm;
+use aftermath_record::words::outcome::Badge;
+use aftermath_record::words::shown_case;
+use serde::Serialize;
+
+pub const TITLE: &str = "What each guarantee costs";
+
+/// Transactions raise the latency if it is more than this many times that of a plain sink.
+const RAISED: f64 = 1.1;
+
+const TRANSACTIONS: &str = "A transactional sink holds each output back until the next commit. \
+    More frequent checkpoints shorten that wait, and cost more traffic.";
+const DEDUPLICATION: &str = "A deduplicating sink needs output ids that stay the same in a replay, \
+    and must store and look up every id. These numbers leave that work out.";
+
+#[derive(Serialize)]
+pub struct GuaranteeCosts {
+    /// "Exactly once with transactions raises the mean latency from 2 ms to 290 ms." `None` without
+    /// transactions, or if they do not raise it.
+    pub price: Option<String>,
+    pub lines: Vec<GuaranteeLine>,
+    /// One note for each way to exactly once, on what it costs.
+    pub notes: Vec<&'static str>,
+}
+
+#[derive(Serialize)]
+pub struct GuaranteeLine {
+    pub guarantee: Badge,
+    pub strategy: String,
+    pub case: String,
+    pub harms: Vec<Harm>,
+    /// The recovery time, the network overhead and the mean latency.
+    pub gauges: [Gauge; 3],
+}
+
+impl GuaranteeCosts {
+    /// `None` unless these rows of one scenario have [all three guarantees](ThreeGuarantees).
+    pub fn of(rows: &[Row]) -> Option<GuaranteeCosts> {
+        let compared = ThreeGuarantees::of(rows)?;
+        let shown = compared.rows();
+        let largest = |quantity| {
+            shown.iter().filter_map(|row| cells::mean(row, quantity)).fold(0.0, f64::max)
+        };
+        let quantities = [Quantity::NormalAgain, operations::overhead(rows), Quantity::LagMean];
+        let line = |row: &&Row| GuaranteeLine {
+            guarantee: row.outcome().delivery.badge(),
+            strategy: row.label(),
+            case: shown_case(&row.case).to_owned(),
+            harms: row.harms(),
+            gauges: quantities.map(|quantity| gauge(row, quantity, largest(quantity))),
+        };
+        let mut notes = Vec::new();
+        notes.extend(compared.transactional.and(Some(TRANSACTIONS)));
+        notes.extend(compared.deduplicating.and(Some(DEDUPLICATION)));
+        let lines = shown.iter().map(line).collect();
+        Some(GuaranteeCosts { price: price(&compared), lines, notes })
+    }
+
+    /// The lines as a table of means.
+    pub fn table(&self) -> Table {
+        self.lines.iter().map(GuaranteeLine::fields).collect()
+    }
+}
+
+impl GuaranteeLine {
+    /// "760 duplicates", or "nothing".
+    pub fn harm_text(&self) -> String {
+        let harms = self.harms.iter().map(|harm| format!("{} {}", harm.number, harm.words));
+        harms.reduce(|all, next| format!("{all}; {next}")).unwrap_or_else(|| "nothing".to_owned())
+    }
+
+    fn fields(&self) -> Vec<Field> {
+        let guarantee = Cell::of_class(self.guarantee.words.to_owned(), self.guarantee.class);
+        let case = Cell { text: self.case.clone(), style: DIM };
+        let mut fields = vec![
+            Field::text("guarantee", guarantee),
+            Field::new("with", Role::Text, vec![self.strategy.clone().into(), case]),
+            Field::text("lost or repeated", self.harm_text()),
+        ];
+        for (title, gauge) in ["recovery", "overhead", "mean latency"].iter().zip(&self.gauges) {
+            fields.push(Field::number(title, gauge.value.clone()));
+        }
+        fields
+    }
+}
+
+fn price(compared: &ThreeGuarantees) -> Option<String> {
+    let plain = cells::mean(compared.at_least_once, Quantity::LagMean)?;
+    let committed = cells::mean(compared.transactional?, Quantity::LagMean)?;
+    let [from, to] = [plain, committed].map(|mean| cells::value(Quantity::LagMean, mean));
+    (committed > RAISED * plain).then(|| {
+        format!("Exactly once with transactions raises the mean latency from {from} to {to}.")
+    })
+}
