@@ -6,7 +6,7 @@ use aftermath_record::format::quantity::Quantity;
 use aftermath_record::format::record::CaseResult;
 use aftermath_record::format::record::{Checker, Claimed, Guarantee, Record, Status, ValueClass};
 use aftermath_record::summary::Report;
-use aftermath_record::summary::measure::{Certainty, Extent};
+use aftermath_record::summary::measure::{Certainty, Extent, byte_rate};
 use aftermath_record::summary::row::{Row, worse};
 use aftermath_record::words;
 use aftermath_record::words::outcome::Outcome;
@@ -119,9 +119,7 @@ pub fn mean(row: &Row, quantity: Quantity) -> Option<f64> {
 /// A value of a quantity with its unit: "289 ms", "13,010", "122 MB/s".
 pub fn value(quantity: Quantity, number: f64) -> String {
     match quantity {
-        Quantity::OverheadBytesPerS | Quantity::SavedBytesPerS => {
-            format!("{} MB/s", amount(number / 1e6))
-        }
+        Quantity::OverheadBytesPerS | Quantity::SavedBytesPerS => byte_rate(number),
         _ => in_unit(quantity.unit(), number),
     }
 }

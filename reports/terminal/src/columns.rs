@@ -20,7 +20,7 @@ const OF_OUTPUTS: &[Column] = &[
     column(Quantity::NormalAgain, "recovery time", Shown::Always),
     column(cost::TRAFFIC.quantity, cost::TRAFFIC.title, Shown::IfCost),
     column(cost::CPU.quantity, cost::CPU.title, Shown::IfCost),
-    column(Quantity::OverheadBytesPerS, "overhead per s", Shown::IfSized),
+    column(Quantity::OverheadBytesPerS, "overhead per s", Shown::IfOverhead),
     column(Quantity::SavedBytesPerS, "storage per s", Shown::IfSized),
     column(Quantity::Machines, "machines", Shown::IfSized),
     column(Quantity::PeakSourceLag, "peak source lag", Shown::IfLagMatters),
@@ -69,6 +69,8 @@ enum Shown {
     IfMeasured,
     /// The quantity is the [cost](cost::of) by which the rows are compared.
     IfCost,
+    /// The quantity [stands for the overhead](operations::overhead) of the rows.
+    IfOverhead,
     /// The scenario states the [size](operations::has_sizes) of its job.
     IfSized,
     /// The job has a size, or its lag [can add up](operations::shows_peak_lag).
@@ -85,6 +87,7 @@ impl Column {
             Shown::Always => true,
             Shown::IfMeasured => rows.iter().any(|row| row[quantity].n + row[quantity].beyond > 0),
             Shown::IfCost => cost::of(rows).quantity == quantity,
+            Shown::IfOverhead => operations::overhead(rows) == quantity,
             Shown::IfSized => operations::has_sizes(rows),
             Shown::IfLagMatters => operations::shows_peak_lag(rows),
             Shown::IfSinkCommits => rows.iter().any(Row::commits),

@@ -45,7 +45,7 @@ pub fn of(line: &Line, overview: &Overview, rows: &[Row]) -> [Gauge; 3] {
 
     let cost = cost::of(rows);
     let quantity = operations::overhead(rows);
-    let full = if is_sized { 0.0 } else { cost.full };
+    let full = if quantity == cost.quantity { cost.full } else { 0.0 };
     let mut overhead = Gauge {
         title: cost.title,
         details: Vec::new(),

@@ -46,12 +46,23 @@ fn states_size(row: &Row) -> bool {
 
 /// The quantity that stands for the overhead of these rows.
 pub fn overhead(rows: &[Row]) -> Quantity {
-    if has_sizes(rows) { Quantity::OverheadBytesPerS } else { of(rows).quantity }
+    let has_rates = rows.iter().all(|row| row[Quantity::OverheadBytesPerS].n > 0);
+    // The same checkpoints are half the share if twice as many hops are protected.
+    let has_other_hops = rows.iter().any(|row| protected(row) != protected(&rows[0]));
+    if has_sizes(rows) || (has_rates && has_other_hops) {
+        Quantity::OverheadBytesPerS
+    } else {
+        of(rows).quantity
+    }
 }
 
-/// The quantity by which a figure calls one of these rows the cheapest. A share of one hop is easier
-/// to read than bytes per second, so it is used unless the whole job ranks two strategies the other
-/// way round.
+/// The setting that lists the protected operators of a row.
+fn protected(row: &Row) -> Option<&String> {
+    row.setting.as_ref()?.get("pipeline")?.iter().find(|line| line.starts_with("protect "))
+}
+
+/// The quantity by which a figure calls one of these rows the cheapest. It is their [`overhead`],
+/// unless the traffic of the whole job ranks two strategies the other way round.
 pub fn for_ranking(rows: &[Row]) -> Quantity {
     let means = |row: &Row| {
         row[Quantity::BytesPerHopPpm].mean().zip(row[Quantity::OverheadBytesPerS].mean())
@@ -67,5 +78,5 @@ pub fn for_ranking(rows: &[Row]) -> Quantity {
             }
         }
     }
-    of(rows).quantity
+    overhead(rows)
 }

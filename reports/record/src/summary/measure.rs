@@ -5,7 +5,7 @@ use crate::format::quantity::{Quantity, Unit};
 use crate::format::record::ValueClass;
 use crate::summary::cost;
 use crate::summary::row::Row;
-use crate::words::{in_unit, percent, time};
+use crate::words::{amount, in_unit, percent, time};
 
 /// A short name for the quantity that runs with a reference run and runs with a history each have.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -196,6 +196,15 @@ pub fn bare_share_warning(limit: &str) -> Option<String> {
         let share = ppm as f64 / 1e4;
         format!("warning: in \"{limit}\", {ppm} means {ppm} ppm, or {share} %; write {ppm}% for percent\n")
     })
+}
+
+/// "21.1 kB/s", "122 MB/s".
+pub fn byte_rate(bytes_per_s: f64) -> String {
+    if bytes_per_s < 1e6 {
+        format!("{} kB/s", amount(bytes_per_s / 1e3))
+    } else {
+        format!("{} MB/s", amount(bytes_per_s / 1e6))
+    }
 }
 
 /// A value with three digits. A time is rounded up, so that it never seems to meet a limit that it

@@ -248,8 +248,9 @@ fn notes(rows: &[Row], points: &[Point<'_>], drawn: usize) -> Vec<String> {
         notes
             .push(format!("Picks compare only cases with the job, load and faults of \"{case}\"."));
     }
-    let has_overhead =
-        [points[0].x, points[0].y].iter().any(|extent| extent.quantity == Quantity::BytesPerHopPpm);
+    let has_overhead = [points[0].x, points[0].y].iter().any(|extent| {
+        matches!(extent.quantity, Quantity::BytesPerHopPpm | Quantity::OverheadBytesPerS)
+    });
     if let Some(sentence) = varying_overhead(rows).filter(|_| has_overhead) {
         notes.push(format!("{sentence}. This figure shows the worst."));
     }

@@ -1,7 +1,7 @@
 //! An axis of a trade-off figure: its unit, its title, and the scale that separates the points.
 
 use crate::axis::Axis;
-use aftermath_record::measure::{Certainty, Extent, title};
+use aftermath_record::measure::{Certainty, Extent, byte_rate, title};
 use aftermath_record::quantity::{Quantity, Unit};
 use aftermath_record::words::amount;
 
@@ -69,6 +69,7 @@ pub(crate) fn with_unit(quantity: Quantity, value: f64, plain: String) -> String
             let bound = if plain.starts_with('>') { "> " } else { "" };
             format!("{bound}{} {name}", amount(value / bytes))
         }
+        _ if quantity == Quantity::OverheadBytesPerS => byte_rate(value),
         _ if is_bytes(quantity) => plain + " bytes",
         _ if quantity == Quantity::RetainedMax => plain + " tuples",
         _ => plain,

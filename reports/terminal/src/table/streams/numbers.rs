@@ -195,7 +195,9 @@ impl Sheet<'_> {
         for (quantity, title) in COSTS {
             let is_shown = match quantity {
                 Quantity::PeakSourceLag => operations::shows_peak_lag(self.rows),
-                Quantity::BytesPerHopPpm => !is_sized,
+                Quantity::BytesPerHopPpm | Quantity::OverheadBytesPerS => {
+                    quantity == operations::overhead(self.rows)
+                }
                 Quantity::LagMean => self.rows.iter().any(Row::commits),
                 _ => is_sized,
             };

@@ -264,3 +264,16 @@ fn a_row_that_failed_or_differs_beyond_its_sink_is_no_price_of_exactly_once() {
         assert_has(&records, &["commits"]);
     }
 }
+
+#[test]
+fn cases_that_protect_different_operators_are_compared_by_bytes() {
+    let cases = [("one", "['a']", 320_000), ("two", "['a', 'b']", 160_000)];
+    let records = cases.map(|(case, operators, ppm)| {
+        let mut record = crashed(case, "a", 0);
+        record.setting.insert("pipeline".to_owned(), vec![format!("protect = {operators}")]);
+        record.overhead.bytes_per_hop_ppm = ppm;
+        record.overhead.bytes_per_s = Some(7_000);
+        record
+    });
+    assert_has(&records, &["one 0 0 0 310 ms 400 ms 7 kB/s", "two 0 0 0 310 ms 400 ms 7 kB/s"]);
+}
