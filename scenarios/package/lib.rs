@@ -30,7 +30,7 @@ pub mod strategy {
 pub mod operator {
     pub use aftermath_systems::kinds::OperatorKind;
     pub use aftermath_systems::operator::{
-        Operator, OperatorClass, Outputs, Span, StatePart, StatelessOperator, mix,
+        Aggregate, Operator, OperatorClass, Outputs, Span, StatePart, StatelessOperator, mix,
     };
     pub use aftermath_systems::options::{OptionDoc, OptionKind, Options};
     pub use aftermath_systems::protocol::{Field, Nanos, Payload, Positions, SemanticId, Tuple};

@@ -3,9 +3,11 @@
 pub use aftermath_units::mix;
 
 use crate::protocol::{DeliveryId, Nanos, Payload, Positions, SemanticId, StreamId, Tuple};
+use crate::provenance::{AdditionId, Tracker};
 
 mod state;
 
+pub use crate::provenance::Aggregate;
 pub use state::{Extent, State, StatePart, StateReader, StateWriter};
 
 /// The determinism classes of Hwang et al. (ICDE 2005), each contained in the next.
@@ -90,6 +92,8 @@ pub struct Outputs {
     released: usize,
     /// The most outputs that the list may have.
     limit: Option<usize>,
+    /// Present only in a run that notes the provenance of its results.
+    pub(crate) tracker: Option<Box<Tracker>>,
 }
 
 /// An operator has more outputs than the simulation can hold or number. The handler unwinds with
@@ -142,6 +146,39 @@ impl Outputs {
     /// Emits one output of an input that is being released.
     pub fn emit_for(&mut self, origin: Release, semantic: SemanticId, payload: Payload) {
         self.push(Output { semantic, payload, origin: Some(origin) });
+    }
+
+    /// Declares that the operator has added `input` to an aggregate in its state.
+    ///
+    /// `fold` gets the output that the aggregate's earlier inputs give, or `None` if it had none,
+    /// and returns the output with this input included. The judge uses it to check that a result is
+    /// what its inputs give, so it must not read the operator's state.
+    #[inline]
+    pub fn added(
+        &mut self,
+        aggregate: Aggregate,
+        input: &Tuple,
+        fold: impl Fn(Option<&Payload>) -> Payload,
+    ) {
+        if let Some(tracker) = &mut self.tracker {
+            tracker.add(aggregate, input, &fold);
+        }
+    }
+
+    /// Declares that the output which was just emitted is the value of an aggregate.
+    #[inline]
+    pub fn reported(&mut self, aggregate: Aggregate) {
+        if let Some(tracker) = &mut self.tracker {
+            tracker.report(self.list.len(), aggregate);
+        }
+    }
+
+    /// Declares that the output which was just emitted is a function of one or two inputs.
+    #[inline]
+    pub(crate) fn derived_from(&mut self, inputs: &[&Tuple]) {
+        if let Some(tracker) = &mut self.tracker {
+            tracker.derive(self.list.len(), inputs);
+        }
     }
 
     /// Empty, and as new.
@@ -272,6 +309,26 @@ pub trait Operator: ForkOperator {
     /// The time after each multiple of [`Operator::closes_every`] at which a window closes, ns.
     fn closing_phase(&self) -> Nanos {
         0
+    }
+
+    /// Whether the operator calls [`Outputs::added`] for each input that it counts, and
+    /// [`Outputs::reported`] for each output. The judge can then tell missing inputs from those
+    /// that count twice. Otherwise every value that differs from the reference run is just wrong.
+    fn has_aggregates(&self) -> bool {
+        false
+    }
+
+    /// Whether the operator declares the inputs that each output is derived from, as a join does.
+    #[doc(hidden)]
+    fn derives_outputs(&self) -> bool {
+        false
+    }
+
+    /// The aggregates in the state, each with its newest addition. Only the wrapper that tracks
+    /// them implements it.
+    #[doc(hidden)]
+    fn tracked_aggregates(&self) -> Option<Vec<(Aggregate, AdditionId)>> {
+        None
     }
 
     /// The determinism class.

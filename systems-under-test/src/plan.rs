@@ -14,8 +14,11 @@ use crate::protocol::Tuple;
 use crate::protocol::{
     ChannelId, EdgeId, InstanceId, Nanos, NodeId, OperatorId, Payload, SemanticId, StreamId, Term,
 };
+use crate::provenance::Journal;
 use crate::rescale::{RESCALED, Rescale};
 use serde::{Deserialize, Serialize};
+use std::cell::RefCell;
+use std::rc::Rc;
 use std::sync::Arc;
 
 /// How a receiver handles duplicates.
@@ -337,6 +340,9 @@ pub struct Plan {
     pub bug: Option<Bug>,
     /// Formats an output's semantic id for reports.
     pub describe: fn(&SemanticId, &[String]) -> String,
+    /// Set while the judge repeats a run to learn the [provenance](crate::provenance) of its results.
+    #[doc(hidden)]
+    pub journal: RefCell<Option<Rc<RefCell<Journal>>>>,
 }
 
 impl Plan {

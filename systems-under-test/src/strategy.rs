@@ -65,6 +65,13 @@ pub trait Strategy {
         false
     }
 
+    /// Whether a recovery discards all outputs that are not committed, together with the state that
+    /// made them. Behind a transactional sink, an operator that depends on time or arrival order
+    /// then gets the claim of a deterministic one, and is judged by the inputs that it counts.
+    fn rolls_back_outputs(&self) -> bool {
+        false
+    }
+
     /// Whether each commit also holds the positions of its outputs, as a transaction of Kafka
     /// Streams holds its offsets. The sink then drops committed outputs that a successor computes
     /// again. Such a sink cannot fail, and has no transaction timeout.

@@ -30,13 +30,18 @@ impl Operator for ArrivalUnion {
     fn apply(&mut self, _now: Nanos, input: &Tuple, out: &mut Outputs) {
         let rank = self.streams.iter().position(|stream| *stream == input.id.stream);
         let rank = rank.expect("inputs come on connected streams");
-        if let Some((semantic, payload)) = self.fold.answer(rank, input) {
+        if let Some((semantic, payload)) = self.fold.answer(rank, input, out) {
             out.emit(semantic, payload);
+            out.reported(Fold::AGGREGATE);
         }
     }
 
     fn state(&mut self) -> Vec<&mut dyn StatePart> {
         vec![&mut self.fold]
+    }
+
+    fn has_aggregates(&self) -> bool {
+        true
     }
 
     fn class(&self) -> OperatorClass {

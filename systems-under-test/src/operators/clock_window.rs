@@ -3,7 +3,7 @@
 use super::keyed::Keyed;
 use super::open_window::OpenWindow;
 use crate::nexmark::Event;
-use crate::operator::{Operator, OperatorClass, Outputs, Span, StatePart, mix};
+use crate::operator::{Aggregate, Operator, OperatorClass, Outputs, Span, StatePart, mix};
 use crate::protocol::{Field, Nanos, Payload, Positions, SemanticId, Tuple};
 
 /// NEXMark's q12: counts bids per bidder in windows of processing time. A bid counts in the window
@@ -43,8 +43,8 @@ impl ClockWindow {
         let Some(index) = self.window.close() else { return };
         for (key, count) in self.counts.drain() {
             let semantic = SemanticId { kind: Self::CLOSED_WINDOW, key, index };
-            let fields = [Field::Integer(key.into()), Field::Integer(count)];
-            out.emit(semantic, Payload::Record(fields.into()));
+            out.emit(semantic, record(key, count));
+            out.reported(Aggregate::window(key));
         }
     }
 
@@ -55,6 +55,10 @@ impl ClockWindow {
     }
 }
 
+fn record(bidder: u32, count: i64) -> Payload {
+    Payload::Record([Field::Integer(bidder.into()), Field::Integer(count)].into())
+}
+
 impl Operator for ClockWindow {
     fn apply(&mut self, now: Nanos, input: &Tuple, out: &mut Outputs) {
         let Some(Event::Bid { bidder, .. }) = Event::read(&input.payload) else { return };
@@ -63,6 +67,9 @@ impl Operator for ClockWindow {
         self.close_if_over(now, out);
         self.window.add(now / self.length, input);
         self.counts.update(bidder, |old| old.unwrap_or(0) + 1);
+        out.added(Aggregate::window(bidder), input, |old| {
+            record(bidder, old.and_then(|old| old.integer(1)).unwrap_or(0) + 1)
+        });
     }
 
     fn wakes_at(&self) -> Option<Nanos> {
@@ -96,6 +103,10 @@ impl Operator for ClockWindow {
 
     fn closes_every(&self) -> Option<Nanos> {
         Some(self.length)
+    }
+
+    fn has_aggregates(&self) -> bool {
+        true
     }
 
     fn class(&self) -> OperatorClass {

@@ -1,15 +1,45 @@
 //! What tumbling, hopping and session windows have in common: they merge their channels in
 //! event-time order, pass watermarks on, and close every window at the end of the input.
 
+use super::keyed::CountAndSum;
 use super::merge::{Merge, passes_watermark};
-use crate::operator::{InputChannel, Operator, OperatorClass, Outputs, Span, StatePart};
+use crate::operator::{
+    Aggregate, InputChannel, Operator, OperatorClass, Outputs, Release, Span, StatePart,
+};
 use crate::protocol::{Nanos, Payload, Position, Positions, SemanticId, StreamId, Tuple};
 
 /// The semantic kind of the result of one key in one window.
-pub(super) const CLOSED_WINDOW: u16 = 1;
+const CLOSED_WINDOW: u16 = 1;
 
 /// An event time after every input, ns. A duration can be added to it without an overflow.
 pub(super) const END_OF_TIME: Nanos = Nanos::MAX / 2;
+
+/// The outputs of one input of a window operator.
+pub struct WindowOutputs<'a> {
+    out: &'a mut Outputs,
+    /// The input, if it has waited in a merge.
+    release: Option<Release>,
+}
+
+impl WindowOutputs<'_> {
+    /// Declares that an input with this value has been added to a window.
+    pub(super) fn added(&mut self, window: Aggregate, input: &Tuple, value: i64) {
+        self.out.added(window, input, |old| CountAndSum::record_with(old, value));
+    }
+
+    /// Emits the result of a window, with this index in its id.
+    pub(super) fn close(&mut self, window: Aggregate, index: u64, content: CountAndSum) {
+        self.emit(SemanticId { kind: CLOSED_WINDOW, key: window.key(), index }, content.record());
+        self.out.reported(window);
+    }
+
+    fn emit(&mut self, semantic: SemanticId, payload: Payload) {
+        match self.release {
+            Some(release) => self.out.emit_for(release, semantic, payload),
+            None => self.out.emit(semantic, payload),
+        }
+    }
+}
 
 /// The open windows of one kind, with their contents.
 pub trait Windows: Clone + 'static {
@@ -18,10 +48,10 @@ pub trait Windows: Clone + 'static {
 
     /// Takes the next pair or watermark in event-time order. It first closes the windows that have
     /// ended by the time of that input.
-    fn take(&mut self, input: &Tuple, emit: &mut impl FnMut(SemanticId, Payload));
+    fn take(&mut self, input: &Tuple, out: &mut WindowOutputs);
 
     /// Closes all windows, because the input has ended.
-    fn close_all(&mut self, emit: &mut impl FnMut(SemanticId, Payload));
+    fn close_all(&mut self, out: &mut WindowOutputs);
 
     /// The oldest input of each stream that is needed to compute the open windows again. A stream
     /// of which no input is needed is left out.
@@ -65,20 +95,20 @@ impl<W: Windows> EventTimeWindow<W> {
     }
 
     /// Takes the next input in event-time order, from the channel with this rank.
-    fn take(&mut self, rank: usize, input: &Tuple, mut emit: impl FnMut(SemanticId, Payload)) {
+    fn take(&mut self, rank: usize, input: &Tuple, mut out: WindowOutputs) {
         let is_watermark = input.payload.is_watermark();
         if is_watermark || matches!(input.payload, Payload::Pair { .. }) {
-            self.windows.take(input, &mut emit);
+            self.windows.take(input, &mut out);
         }
         if is_watermark && passes_watermark(rank) {
-            emit(input.semantic, input.payload.clone());
+            out.emit(input.semantic, input.payload.clone());
         }
     }
 
     fn release(&mut self, out: &mut Outputs) {
         while let Some((rank, input)) = self.merge.next() {
-            let release = out.release(&input);
-            self.take(rank, &input, |semantic, payload| out.emit_for(release, semantic, payload));
+            let release = Some(out.release(&input));
+            self.take(rank, &input, WindowOutputs { out, release });
         }
     }
 
@@ -100,7 +130,7 @@ impl<W: Windows> Operator for EventTimeWindow<W> {
             self.merge.push(input);
             self.release(out);
         } else {
-            self.take(0, input, |semantic, payload| out.emit(semantic, payload));
+            self.take(0, input, WindowOutputs { out, release: None });
         }
     }
 
@@ -116,7 +146,7 @@ impl<W: Windows> Operator for EventTimeWindow<W> {
     fn end(&mut self, out: &mut Outputs) {
         self.merge.end_all();
         self.release(out);
-        self.windows.close_all(&mut |semantic, payload| out.emit(semantic, payload));
+        self.windows.close_all(&mut WindowOutputs { out, release: None });
     }
 
     fn entries_held(&self) -> usize {
@@ -152,6 +182,10 @@ impl<W: Windows> Operator for EventTimeWindow<W> {
 
     fn closing_phase(&self) -> Nanos {
         self.windows.closing_phase()
+    }
+
+    fn has_aggregates(&self) -> bool {
+        true
     }
 
     fn class(&self) -> OperatorClass {

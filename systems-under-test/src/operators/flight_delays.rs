@@ -2,7 +2,8 @@
 
 use super::flight::Flight;
 use super::keyed::{Keyed, Value};
-use crate::operator::{Operator, OperatorClass, Outputs, StatePart, mix};
+use super::running::plus;
+use crate::operator::{Aggregate, Operator, OperatorClass, Outputs, StatePart, mix};
 use crate::protocol::{Field, Nanos, Payload, SemanticId, Tuple};
 use serde::{Deserialize, Serialize};
 
@@ -25,6 +26,14 @@ impl Week {
             }
             None => Week { count: 1, sum: delay, max: delay },
         }
+    }
+
+    fn record(self) -> Payload {
+        Payload::Record([self.count, self.sum, self.max].map(Field::Integer).into())
+    }
+
+    fn of_record(record: &Payload) -> Option<Week> {
+        Some(Week { count: record.integer(0)?, sum: record.integer(1)?, max: record.integer(2)? })
     }
 }
 
@@ -56,10 +65,10 @@ impl FlightDelays {
     pub const CLOSED_WEEK: u16 = 2;
 
     fn close(&mut self, index: i64, out: &mut Outputs) {
-        for (key, Week { count, sum, max }) in self.weeks.drain() {
-            let fields = [count, sum, max].map(Field::Integer);
+        for (key, week) in self.weeks.drain() {
             let semantic = SemanticId { kind: Self::CLOSED_WEEK, key, index: index as u64 };
-            out.emit(semantic, Payload::Record(fields.into()));
+            out.emit(semantic, week.record());
+            out.reported(Aggregate::window(key));
         }
     }
 }
@@ -70,11 +79,16 @@ impl Operator for FlightDelays {
         let key = flight.origin.0;
         let value = self.totals.update(key, |old| old.unwrap_or(0) + 1);
         let semantic = SemanticId { kind: Self::RUNNING_TOTAL, key, index: input.semantic.index };
+        out.added(Aggregate::total(key), input, |total| plus(total, key, 1));
         out.emit(semantic, Payload::Pair { key, value });
+        out.reported(Aggregate::total(key));
 
         let week = flight.minute.div_euclid(WEEK_MINUTES);
         let open = *self.open.get_or_insert(week);
         self.weeks.update(key, |old| Week::with(old, flight.delay));
+        out.added(Aggregate::window(key), input, |old| {
+            Week::with(old.and_then(Week::of_record), flight.delay).record()
+        });
         if week > open {
             self.close(open, out);
             self.open = Some(week);
@@ -93,6 +107,10 @@ impl Operator for FlightDelays {
 
     fn state(&mut self) -> Vec<&mut dyn StatePart> {
         vec![&mut self.open, &mut self.totals, &mut self.weeks]
+    }
+
+    fn has_aggregates(&self) -> bool {
+        true
     }
 
     fn class(&self) -> OperatorClass {

@@ -1,6 +1,6 @@
 //! One number made of everything so far and its order.
 
-use crate::operator::{Extent, StatePart, StateReader, StateWriter, mix};
+use crate::operator::{Aggregate, Extent, Outputs, StatePart, StateReader, StateWriter, mix};
 use crate::protocol::{Payload, SemanticId, Tuple};
 
 /// A prime below which the number stays.
@@ -19,15 +19,28 @@ pub(super) struct Fold {
 }
 
 impl Fold {
+    /// The one aggregate of a union, which contains the inputs of all keys.
+    pub(super) const AGGREGATE: Aggregate = Aggregate::total(0);
+
     /// The answer of a union to an input of the stream with this rank: the identity and the key of
     /// the input, and the number so far. `None` if it is not a pair.
-    pub(super) fn answer(&mut self, rank: usize, input: &Tuple) -> Option<(SemanticId, Payload)> {
+    pub(super) fn answer(
+        &mut self,
+        rank: usize,
+        input: &Tuple,
+        out: &mut Outputs,
+    ) -> Option<(SemanticId, Payload)> {
         let Payload::Pair { key, value } = input.payload else { return None };
         let kind = 1 + rank as u16;
         // The branches of a diamond may bring equal values, so the rank is folded in, too.
-        for step in [i64::from(kind), value.rem_euclid(PRIME)] {
-            self.number = (self.number * FACTOR + step) % PRIME;
-        }
+        let steps = [i64::from(kind), value.rem_euclid(PRIME)];
+        let folded =
+            |number| steps.iter().fold(number, |number, step| (number * FACTOR + step) % PRIME);
+        self.number = folded(self.number);
+        out.added(Fold::AGGREGATE, input, |old| Payload::Pair {
+            key,
+            value: folded(old.and_then(Payload::value).unwrap_or(0)),
+        });
         self.changed = true;
         let semantic = SemanticId { kind, key: 0, index: input.semantic.index };
         Some((semantic, Payload::Pair { key, value: self.number }))

@@ -13,11 +13,11 @@
 //! window 3               [---------)
 //! ```
 
-use super::event_time_window::{CLOSED_WINDOW, END_OF_TIME, EventTimeWindow, Windows};
+use super::event_time_window::{END_OF_TIME, EventTimeWindow, WindowOutputs, Windows};
 use super::keyed::{CountAndSum, Keyed};
 use super::panes::Panes;
-use crate::operator::{OperatorClass, Span, StatePart, mix};
-use crate::protocol::{Nanos, Payload, Position, SemanticId, StreamId, Tuple};
+use crate::operator::{Aggregate, OperatorClass, Span, StatePart, mix};
+use crate::protocol::{Nanos, Payload, Position, StreamId, Tuple};
 use std::ops::Range;
 
 /// Counts and sums each pair in all windows that contain its time. The first pair or watermark at
@@ -80,14 +80,14 @@ impl Hopping {
     }
 
     /// Moves event time forward, and closes the windows that have ended by then.
-    fn advance(&mut self, time: Nanos, emit: &mut impl FnMut(SemanticId, Payload)) {
+    fn advance(&mut self, time: Nanos, out: &mut WindowOutputs) {
         let was_open = self.windows_at(self.time);
         self.time = self.time.max(time);
         let oldest_open = self.windows_at(self.time).start;
         for index in was_open.start..was_open.end.min(oldest_open) {
             let slot = self.slot(index);
             for (key, content) in self.contents[slot].drain() {
-                emit(SemanticId { kind: CLOSED_WINDOW, key, index }, content.record());
+                out.close(Aggregate::window(key).numbered(index), index, content);
             }
         }
     }
@@ -101,21 +101,22 @@ impl Hopping {
 impl Windows for Hopping {
     const CLASS: OperatorClass = OperatorClass::ConvergentCapable;
 
-    fn take(&mut self, input: &Tuple, emit: &mut impl FnMut(SemanticId, Payload)) {
-        self.advance(input.scheduled, emit);
+    fn take(&mut self, input: &Tuple, out: &mut WindowOutputs) {
+        self.advance(input.scheduled, out);
         if let Payload::Pair { key, value } = input.payload {
             let oldest_open = self.windows_at(self.time).start;
             for window in oldest_open..self.windows_at(input.scheduled).end {
                 let slot = self.slot(window);
                 self.contents[slot].update(key, |old| CountAndSum::with(old, value));
+                out.added(Aggregate::window(key).numbered(window), input, value);
             }
         }
         self.panes.add(self.time / self.hop, input.id);
         self.forget_closed_panes();
     }
 
-    fn close_all(&mut self, emit: &mut impl FnMut(SemanticId, Payload)) {
-        self.advance(END_OF_TIME, emit);
+    fn close_all(&mut self, out: &mut WindowOutputs) {
+        self.advance(END_OF_TIME, out);
         self.forget_closed_panes();
     }
 

@@ -74,6 +74,13 @@ impl CountAndSum {
         CountAndSum { count: count + 1, sum: sum.wrapping_add(value) }
     }
 
+    /// The output of a window that has one value more than the one with this output.
+    pub(super) fn record_with(old: Option<&Payload>, value: i64) -> Payload {
+        let read =
+            |old: &Payload| Some(CountAndSum { count: old.integer(0)?, sum: old.integer(1)? });
+        CountAndSum::with(old.and_then(read), value).record()
+    }
+
     /// As an output.
     pub(super) fn record(self) -> Payload {
         Payload::Record([Field::Integer(self.count), Field::Integer(self.sum)].into())

@@ -128,6 +128,14 @@ impl Operator for Padded {
         self.inner.span()
     }
 
+    fn has_aggregates(&self) -> bool {
+        self.inner.has_aggregates()
+    }
+
+    fn derives_outputs(&self) -> bool {
+        self.inner.derives_outputs()
+    }
+
     fn class(&self) -> OperatorClass {
         self.inner.class()
     }

@@ -1,7 +1,7 @@
 //! A running aggregate per key, since the start of the stream.
 
 use super::keyed::Keyed;
-use crate::operator::{Operator, OperatorClass, Outputs, StatePart};
+use crate::operator::{Aggregate, Operator, OperatorClass, Outputs, StatePart};
 use crate::protocol::{Nanos, Payload, Tuple};
 
 /// The kind of aggregate.
@@ -27,6 +27,11 @@ impl Running {
     }
 }
 
+/// The output of a running sum that has grown by `step`.
+pub(super) fn plus(total: Option<&Payload>, key: u32, step: i64) -> Payload {
+    Payload::Pair { key, value: total.and_then(Payload::value).unwrap_or(0).wrapping_add(step) }
+}
+
 impl Operator for Running {
     fn apply(&mut self, _now: Nanos, input: &Tuple, out: &mut Outputs) {
         let Payload::Pair { key, value } = input.payload else { return };
@@ -35,7 +40,9 @@ impl Operator for Running {
             RunningKind::Sum => value,
         };
         let value = self.aggregates.update(key, |old| old.unwrap_or(0).wrapping_add(step));
+        out.added(Aggregate::total(key), input, |total| plus(total, key, step));
         out.emit(input.semantic, Payload::Pair { key, value });
+        out.reported(Aggregate::total(key));
     }
 
     fn entries_held(&self) -> usize {
@@ -47,6 +54,10 @@ impl Operator for Running {
     }
 
     fn is_split_by_key(&self) -> bool {
+        true
+    }
+
+    fn has_aggregates(&self) -> bool {
         true
     }
 

@@ -1,10 +1,12 @@
 //! Windows that last for as long as their key is active.
 
-use super::event_time_window::{CLOSED_WINDOW, END_OF_TIME, EventTimeWindow, Windows};
+use super::event_time_window::{END_OF_TIME, EventTimeWindow, WindowOutputs, Windows};
 use super::keyed::{CountAndSum, Value};
 use super::panes::Panes;
-use crate::operator::{Extent, OperatorClass, Span, StatePart, StateReader, StateWriter, mix};
-use crate::protocol::{Nanos, Payload, Position, SemanticId, StreamId, Tuple};
+use crate::operator::{
+    Aggregate, Extent, OperatorClass, Span, StatePart, StateReader, StateWriter, mix,
+};
+use crate::protocol::{Nanos, Payload, Position, StreamId, Tuple};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -60,18 +62,18 @@ impl Sessions {
     }
 
     /// Moves event time forward, and closes the sessions whose gap has passed by then.
-    fn advance(&mut self, time: Nanos, emit: &mut impl FnMut(SemanticId, Payload)) {
+    fn advance(&mut self, time: Nanos, out: &mut WindowOutputs) {
         self.time = self.time.max(time);
         while let Some((key, session)) = self.open.least_recent()
             && session.last + self.gap < self.time
         {
             self.open.update(key, None);
-            let semantic = SemanticId { kind: CLOSED_WINDOW, key, index: session.last };
-            emit(semantic, session.content.record());
+            out.close(Aggregate::window(key), session.last, session.content);
         }
     }
 
-    fn add(&mut self, at: Nanos, key: u32, value: i64) {
+    fn add(&mut self, input: &Tuple, key: u32, value: i64, out: &mut WindowOutputs) {
+        let at = input.scheduled;
         let session = match self.open.by_key.get(&key) {
             Some(open) if at + self.gap >= open.first => Session {
                 first: open.first.min(at),
@@ -85,6 +87,7 @@ impl Sessions {
             _ => return,
         };
         self.open.update(key, Some(session));
+        out.added(Aggregate::window(key), input, value);
     }
 
     fn forget_closed_panes(&mut self) {
@@ -96,17 +99,17 @@ impl Sessions {
 impl Windows for Sessions {
     const CLASS: OperatorClass = OperatorClass::ConvergentCapable;
 
-    fn take(&mut self, input: &Tuple, emit: &mut impl FnMut(SemanticId, Payload)) {
-        self.advance(input.scheduled, emit);
+    fn take(&mut self, input: &Tuple, out: &mut WindowOutputs) {
+        self.advance(input.scheduled, out);
         if let Payload::Pair { key, value } = input.payload {
-            self.add(input.scheduled, key, value);
+            self.add(input, key, value, out);
         }
         self.panes.add(self.time / self.gap, input.id);
         self.forget_closed_panes();
     }
 
-    fn close_all(&mut self, emit: &mut impl FnMut(SemanticId, Payload)) {
-        self.advance(END_OF_TIME, emit);
+    fn close_all(&mut self, out: &mut WindowOutputs) {
+        self.advance(END_OF_TIME, out);
         self.forget_closed_panes();
     }
 

@@ -1,8 +1,10 @@
 //! A window that ends at each input.
 
 use super::queue::{Item, Queue};
+use super::running::plus;
 use crate::operator::{
-    Extent, Operator, OperatorClass, Outputs, Span, StatePart, StateReader, StateWriter, mix,
+    Aggregate, Extent, Operator, OperatorClass, Outputs, Span, StatePart, StateReader, StateWriter,
+    mix,
 };
 use crate::protocol::{Nanos, Payload, Position, Positions, StreamId, Tuple};
 use serde::{Deserialize, Serialize};
@@ -64,6 +66,7 @@ impl StatePart for SlidingWindow {
 impl Operator for SlidingWindow {
     fn apply(&mut self, _now: Nanos, input: &Tuple, out: &mut Outputs) {
         let Payload::Pair { key, value } = input.payload else { return };
+        let before = self.sum;
         self.evict_before(input.scheduled);
         self.sum = self.sum.wrapping_add(value);
         self.window.push(WindowEntry {
@@ -72,7 +75,11 @@ impl Operator for SlidingWindow {
             scheduled: input.scheduled,
             value,
         });
+        // The judge knows from the span that old inputs leave this total.
+        let change = self.sum.wrapping_sub(before);
+        out.added(Aggregate::total(0), input, |total| plus(total, key, change));
         out.emit(input.semantic, Payload::Pair { key, value: self.sum });
+        out.reported(Aggregate::total(0));
     }
 
     fn entries_held(&self) -> usize {
@@ -101,6 +108,10 @@ impl Operator for SlidingWindow {
 
     fn span(&self) -> Span {
         Span::Bounded(self.span)
+    }
+
+    fn has_aggregates(&self) -> bool {
+        true
     }
 
     fn class(&self) -> OperatorClass {

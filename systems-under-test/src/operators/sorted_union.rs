@@ -26,8 +26,9 @@ impl SortedUnion {
     fn release(&mut self, out: &mut Outputs) {
         while let Some((rank, input)) = self.merge.next() {
             let release = out.release(&input);
-            if let Some((semantic, payload)) = self.fold.answer(rank, &input) {
+            if let Some((semantic, payload)) = self.fold.answer(rank, &input, out) {
                 out.emit_for(release, semantic, payload);
+                out.reported(Fold::AGGREGATE);
             }
         }
     }
@@ -42,6 +43,10 @@ impl Operator for SortedUnion {
 
     fn state(&mut self) -> Vec<&mut dyn StatePart> {
         vec![&mut self.fold, &mut self.merge]
+    }
+
+    fn has_aggregates(&self) -> bool {
+        true
     }
 
     fn class(&self) -> OperatorClass {

@@ -1,7 +1,7 @@
 //! Windows that a clock closes.
 
 use super::keyed::{CountAndSum, Keyed};
-use crate::operator::{Operator, OperatorClass, Outputs, StatePart, mix};
+use crate::operator::{Aggregate, Operator, OperatorClass, Outputs, StatePart, mix};
 use crate::protocol::{Nanos, Payload, SemanticId, Tuple};
 
 /// Counts and sums pairs per key in windows of processing time: a window opens with the first pair
@@ -41,6 +41,7 @@ impl TimeoutWindow {
         for (key, content) in self.contents.drain() {
             let semantic = SemanticId { kind: Self::CLOSED_WINDOW, key, index };
             out.emit(semantic, content.record());
+            out.reported(Aggregate::window(key));
         }
     }
 
@@ -59,6 +60,7 @@ impl Operator for TimeoutWindow {
         self.close_if_due(now, out);
         self.closes_at.get_or_insert(now + self.timeout);
         self.contents.update(key, |old| CountAndSum::with(old, value));
+        out.added(Aggregate::window(key), input, |old| CountAndSum::record_with(old, value));
     }
 
     fn wakes_at(&self) -> Option<Nanos> {
@@ -83,6 +85,10 @@ impl Operator for TimeoutWindow {
 
     fn closes_every(&self) -> Option<Nanos> {
         Some(self.timeout)
+    }
+
+    fn has_aggregates(&self) -> bool {
+        true
     }
 
     fn class(&self) -> OperatorClass {

@@ -1,10 +1,10 @@
 //! Windows side by side, aligned to time and not to where the stream happened to be entered.
 
-use super::event_time_window::{CLOSED_WINDOW, EventTimeWindow, Windows};
+use super::event_time_window::{EventTimeWindow, WindowOutputs, Windows};
 use super::keyed::{CountAndSum, Keyed};
 use super::open_window::OpenWindow;
-use crate::operator::{OperatorClass, Span, StatePart, mix};
-use crate::protocol::{Nanos, Payload, Position, SemanticId, StreamId, Tuple};
+use crate::operator::{Aggregate, OperatorClass, Span, StatePart, mix};
+use crate::protocol::{Nanos, Payload, Position, StreamId, Tuple};
 
 /// Counts and sums pairs per key and window. The first input of a later window closes the open
 /// one, which then answers with (count, sum) of every key in the order of keys; so do a
@@ -40,22 +40,23 @@ pub struct Tumbling {
 impl Windows for Tumbling {
     const CLASS: OperatorClass = OperatorClass::Repeatable;
 
-    fn take(&mut self, input: &Tuple, emit: &mut impl FnMut(SemanticId, Payload)) {
+    fn take(&mut self, input: &Tuple, out: &mut WindowOutputs) {
         let index = input.scheduled / self.span;
         if self.window.index().is_some_and(|open| index > open) {
-            self.close_all(emit);
+            self.close_all(out);
         }
         if let Payload::Pair { key, value } = input.payload {
             // A late input of a second stream counts in the window that is open: nothing is dropped.
             self.window.add(index, input);
             self.contents.update(key, |old| CountAndSum::with(old, value));
+            out.added(Aggregate::window(key), input, value);
         }
     }
 
-    fn close_all(&mut self, emit: &mut impl FnMut(SemanticId, Payload)) {
+    fn close_all(&mut self, out: &mut WindowOutputs) {
         let Some(index) = self.window.close() else { return };
         for (key, content) in self.contents.drain() {
-            emit(SemanticId { kind: CLOSED_WINDOW, key, index }, content.record());
+            out.close(Aggregate::window(key), index, content);
         }
     }
 

@@ -19,7 +19,8 @@ impl Union {
                 continue;
             }
             let release = out.release(&input);
-            out.emit_for(release, input.semantic, input.payload);
+            out.emit_for(release, input.semantic, input.payload.clone());
+            out.derived_from(&[&input]);
         }
     }
 }
@@ -50,6 +51,10 @@ impl Operator for Union {
     /// Each output depends on one input, although it may wait for others.
     fn span(&self) -> Span {
         Span::Stateless
+    }
+
+    fn derives_outputs(&self) -> bool {
+        true
     }
 
     fn class(&self) -> OperatorClass {

@@ -95,6 +95,7 @@ impl WindowedJoin {
                     let both = if side == 0 { [&input, other] } else { [other, &input] };
                     if let Some((semantic, payload)) = meeting(both, self.has_two_streams) {
                         out.emit_for(release, semantic, payload);
+                        out.derived_from(&both);
                     }
                 }
             }
@@ -179,6 +180,10 @@ impl Operator for WindowedJoin {
 
     fn span(&self) -> Span {
         Span::Bounded(self.window)
+    }
+
+    fn derives_outputs(&self) -> bool {
+        true
     }
 
     fn class(&self) -> OperatorClass {

@@ -25,6 +25,8 @@ pub struct OutputPaths {
     paths: Vec<Vec<Step>>,
     /// The number of the path of each stream that reaches a sink.
     numbers: BTreeMap<(OperatorId, StreamId), u16>,
+    /// The path on which each stream has come.
+    of_stream: BTreeMap<StreamId, Vec<Step>>,
 }
 
 impl OutputPaths {
@@ -60,7 +62,23 @@ impl OutputPaths {
                 of_stream.insert(*output, path);
             }
         }
-        all
+        OutputPaths { of_stream, ..all }
+    }
+
+    /// For each stream, a number that it shares with the other streams of its path.
+    pub fn numbers_of_streams(&self) -> Vec<u16> {
+        let mut first_of_path = BTreeMap::new();
+        let mut numbers = Vec::new();
+        for (stream, path) in &self.of_stream {
+            numbers.resize(usize::from(stream.0), 0);
+            numbers.push(*first_of_path.entry(path).or_insert(stream.0));
+        }
+        numbers
+    }
+
+    /// Reverses [`OutputPaths::tagged`].
+    pub fn untagged(&self, id: SemanticId) -> SemanticId {
+        if self.is_custom() { SemanticId { kind: id.kind % (1 << KIND_BITS), ..id } } else { id }
     }
 
     /// Whether the plan is that of a custom dataflow.

@@ -266,6 +266,17 @@ impl Payload {
         matches!(self, Payload::Record(fields) if fields[..] == [WATERMARK])
     }
 
+    /// The number of a pair.
+    pub fn value(&self) -> Option<i64> {
+        if let Payload::Pair { value, .. } = self { Some(*value) } else { None }
+    }
+
+    /// The integer in `column` of a record.
+    pub fn integer(&self, column: usize) -> Option<i64> {
+        let Payload::Record(fields) = self else { return None };
+        if let Field::Integer(number) = fields.get(column)? { Some(*number) } else { None }
+    }
+
     /// The grouping key of a pair, or the symbol or integer in `column` of a record.
     /// End markers and watermarks have none; they go to every instance.
     pub fn key(&self, column: usize) -> Option<u32> {

@@ -36,6 +36,7 @@ pub(super) fn build(
     let pipeline = pipelines::find(config.pipeline).unwrap_or(&pipelines::CUSTOM);
     let topology = super::windows::topology(&config.graph, &workload);
     let mut plan = Plan {
+        journal: Default::default(),
         pipeline: pipeline.name,
         graph: Arc::clone(&config.graph),
         output_paths: OutputPaths::default(),

@@ -1,0 +1,65 @@
+//! Provenance: which inputs each result of an operator contains.
+//!
+//! A total of 12 where 10 is right does not say what happened. Two inputs may have counted twice,
+//! or five, with three others lost. So when values differ, the judge repeats the run with a
+//! [`Journal`]. An operator then notes each input that it adds to an [`Aggregate`], and each output
+//! that reports one. The notes travel in its snapshots, at no modelled cost, so they are forgotten
+//! and rolled back exactly as its state is.
+//!
+//! In all other runs nothing is noted, and snapshots are as they would be without this module.
+
+mod journal;
+mod tracked;
+mod tracker;
+
+pub use journal::{Addition, AdditionId, Content, Emission, EmissionId, Journal};
+pub(crate) use tracked::Tracked;
+pub(crate) use tracker::Tracker;
+
+use crate::operator::{Operator, OperatorClass, Span};
+use serde::{Deserialize, Serialize};
+
+/// Names a value that an operator computes from several inputs, such as the count of one key.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
+pub struct Aggregate {
+    key: u32,
+    is_window: bool,
+    number: u64,
+}
+
+impl Aggregate {
+    /// The running total of a key. It keeps its inputs when it is reported.
+    pub const fn total(key: u32) -> Aggregate {
+        Aggregate { key, is_window: false, number: 0 }
+    }
+
+    /// The open window of a key. It is empty again once it is reported, and each input belongs into
+    /// one of the key's consecutive windows.
+    pub const fn window(key: u32) -> Aggregate {
+        Aggregate { key, is_window: true, number: 0 }
+    }
+
+    /// Tells apart the aggregates of a key that contain the same input, such as overlapping
+    /// windows. An input must belong to the same numbers in every run.
+    #[must_use]
+    pub fn numbered(self, number: u64) -> Aggregate {
+        Aggregate { number, ..self }
+    }
+
+    /// The key whose inputs the aggregate contains.
+    pub fn key(self) -> u32 {
+        self.key
+    }
+
+    /// Whether the aggregate is a window, and not a running total.
+    pub fn is_window(self) -> bool {
+        self.is_window
+    }
+}
+
+/// Whether each output of an operator is a function of the one input that it is handling.
+pub fn is_pure(operator: &dyn Operator) -> bool {
+    operator.span() == Span::Stateless
+        && operator.class() != OperatorClass::Arbitrary
+        && operator.fork().state().is_empty()
+}

@@ -1,0 +1,187 @@
+//! An operator with a [`Tracker`]. It is a wrapper, so that the notes go wherever a strategy copies,
+//! saves or restores the operator.
+
+use super::journal::Producer;
+use super::{AdditionId, Aggregate, Content, Tracker, is_pure};
+use crate::context::Cx;
+use crate::operator::{Extent, Operator, OperatorClass, Outputs, Span, State, StatePart};
+use crate::protocol::{InstanceId, Nanos, Positions, StreamId, Tuple};
+
+/// Behaves as the operator inside, and writes its outputs into the journal.
+pub(crate) struct Tracked {
+    inner: Box<dyn Operator>,
+    /// `None` while it is lent to the outputs of an event.
+    tracker: Option<Box<Tracker>>,
+    instance: InstanceId,
+    is_pure: bool,
+    /// How much of the state is in a delta. A plain serde value is always written whole.
+    extent_of_deltas: Extent,
+    /// The instant of the latest event, ns.
+    now: Nanos,
+}
+
+impl Tracked {
+    /// Wraps an empty, connected operator if the run keeps a journal that concerns it.
+    pub(crate) fn if_needed(cx: &Cx, inner: Box<dyn Operator>) -> Box<dyn Operator> {
+        let Some(journal) = cx.plan.journal.borrow().clone() else { return inner };
+        let instance = cx.instance();
+        if !journal.borrow().is_tracked[cx.plan.instance(instance).operator.index()] {
+            return inner;
+        }
+        let is_plain = inner.fork().snapshot().bytes == inner.fork().delta().bytes;
+        Box::new(Tracked {
+            tracker: Some(Box::new(Tracker::new(journal))),
+            instance,
+            is_pure: is_pure(&*inner),
+            extent_of_deltas: if is_plain { Extent::Whole } else { Extent::Changes },
+            now: cx.now,
+            inner,
+        })
+    }
+
+    fn tracker(&mut self) -> &mut Tracker {
+        self.tracker.as_mut().expect("no event is being handled")
+    }
+
+    /// Lets the operator handle an event, and notes its outputs.
+    fn handle(
+        &mut self,
+        now: Nanos,
+        input: Option<&Tuple>,
+        out: &mut Outputs,
+        event: impl FnOnce(&mut dyn Operator, &mut Outputs),
+    ) {
+        self.now = now;
+        let earlier = out.list.len();
+        out.tracker = self.tracker.take();
+        event(&mut *self.inner, out);
+        self.tracker = out.tracker.take();
+        let tracker = self.tracker.as_mut().expect("the operator keeps its list of outputs");
+        let mut journal = tracker.journal.borrow_mut();
+        for (index, output) in out.list.iter().enumerate().skip(earlier) {
+            if output.payload.is_watermark() || journal.is_full() {
+                continue;
+            }
+            let content = match (tracker.contents.get(index).copied().flatten(), input) {
+                (Some(content), _) => content,
+                (None, Some(input)) if self.is_pure => journal.content_of(&[input]),
+                (None, _) => Content::Unknown,
+            };
+            let cause = output.origin.map(|release| release.id).or(input.map(|input| input.id));
+            let input_stream = if self.inner.fans_out() { None } else { cause.map(|id| id.stream) };
+            let producer = Producer { instance: self.instance, input_stream };
+            journal.emit(producer, output.semantic, &output.payload, content, now);
+        }
+        tracker.contents.clear();
+    }
+}
+
+impl Clone for Tracked {
+    fn clone(&self) -> Tracked {
+        Tracked { inner: self.inner.fork(), tracker: self.tracker.clone(), ..*self }
+    }
+}
+
+impl Operator for Tracked {
+    fn apply(&mut self, now: Nanos, input: &Tuple, out: &mut Outputs) {
+        self.handle(now, Some(input), out, |inner, out| inner.apply(now, input, out));
+    }
+
+    fn watermark(&mut self, now: Nanos, watermark: &Tuple, out: &mut Outputs) {
+        self.handle(now, Some(watermark), out, |inner, out| inner.watermark(now, watermark, out));
+    }
+
+    fn streams_ended(&mut self, now: Nanos, ended: &[StreamId], out: &mut Outputs) {
+        self.handle(now, None, out, |inner, out| inner.streams_ended(now, ended, out));
+    }
+
+    fn wake(&mut self, now: Nanos, out: &mut Outputs) {
+        self.handle(now, None, out, |inner, out| inner.wake(now, out));
+    }
+
+    fn end(&mut self, out: &mut Outputs) {
+        self.handle(self.now, None, out, |inner, out| inner.end(out));
+    }
+
+    fn snapshot(&mut self) -> State {
+        let state = self.inner.snapshot();
+        self.tracker().attach(state, Extent::Whole)
+    }
+
+    fn delta(&mut self) -> State {
+        let delta = self.inner.delta();
+        let extent = self.extent_of_deltas;
+        self.tracker().attach(delta, extent)
+    }
+
+    fn restore(&mut self, state: &State) {
+        let state = self.tracker().detach(state);
+        self.inner.restore(&state);
+    }
+
+    fn apply_delta(&mut self, delta: &State) {
+        let delta = self.tracker().detach(delta);
+        self.inner.apply_delta(&delta);
+    }
+
+    fn add_keys(&mut self, state: &State, keep: &dyn Fn(u32) -> bool) {
+        let state = self.tracker().detach_keys(state, keep);
+        self.inner.add_keys(&state, keep);
+    }
+
+    fn tracked_aggregates(&self) -> Option<Vec<(Aggregate, AdditionId)>> {
+        self.tracker.as_ref().map(|tracker| tracker.aggregates())
+    }
+
+    fn has_aggregates(&self) -> bool {
+        self.inner.has_aggregates()
+    }
+
+    fn wakes_at(&self) -> Option<Nanos> {
+        self.inner.wakes_at()
+    }
+
+    fn state(&mut self) -> Vec<&mut dyn StatePart> {
+        self.inner.state()
+    }
+
+    fn entries_held(&self) -> usize {
+        self.inner.entries_held()
+    }
+
+    fn is_split_by_key(&self) -> bool {
+        self.inner.is_split_by_key()
+    }
+
+    fn resize_padding(&mut self, numerator: u64, denominator: u64) {
+        self.inner.resize_padding(numerator, denominator);
+    }
+
+    fn needs(&self, received: &Positions) -> Positions {
+        self.inner.needs(received)
+    }
+
+    fn span(&self) -> Span {
+        self.inner.span()
+    }
+
+    fn closes_every(&self) -> Option<Nanos> {
+        self.inner.closes_every()
+    }
+
+    fn closing_phase(&self) -> Nanos {
+        self.inner.closing_phase()
+    }
+
+    fn class(&self) -> OperatorClass {
+        self.inner.class()
+    }
+
+    fn fans_out(&self) -> bool {
+        self.inner.fans_out()
+    }
+
+    fn digest(&self) -> u64 {
+        self.inner.digest()
+    }
+}
