@@ -37,6 +37,12 @@ pub trait Node: ForkNode {
         None
     }
 
+    /// The task whose final state the judge reads. A node that wraps another one passes it on.
+    #[doc(hidden)]
+    fn judged_task(&self) -> Option<&Task> {
+        self.parts().map(|(_, task)| task)
+    }
+
     /// Whether an item that arrives now may join the queue.
     ///
     /// Items from a replaced leader are rejected here, on arrival (fencing). An item that arrived

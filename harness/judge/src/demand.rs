@@ -137,7 +137,7 @@ impl Demand {
 /// The observed guarantee. The stale reads of a history are a matter of its workload, and not of
 /// delivery.
 fn observed(record: &Record) -> Guarantee {
-    let mut observed = Guarantee { memory_bounded: None, ..record.observed };
+    let mut observed = Guarantee { memory_bounded: None, ..record.shown_guarantee() };
     if record.history.is_some() && record.counts.unexpected == 0 && record.counts.wrong == 0 {
         observed.value = ValueClass::Same;
     }

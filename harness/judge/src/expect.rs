@@ -90,7 +90,7 @@ fn check_observed(case: AnyCase, record: &Record) -> Option<Check> {
     let (expected, held) = match &record.claimed {
         Claimed::Guarantee(claimed) => {
             // Memory that was not judged is neither better nor worse.
-            let mut observed = record.observed;
+            let mut observed = record.judged_guarantee();
             observed.memory_bounded = observed.memory_bounded.or(claimed.memory_bounded);
             (words::guarantee(claimed), observed == *claimed)
         }
@@ -99,7 +99,7 @@ fn check_observed(case: AnyCase, record: &Record) -> Option<Check> {
     Some(Check {
         what: "observed".into(),
         expected,
-        measured: words::guarantee(&record.observed),
+        measured: words::guarantee(&record.judged_guarantee()),
         held,
     })
 }

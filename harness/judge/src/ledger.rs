@@ -153,6 +153,26 @@ impl<'a> Ledger<'a> {
         }
     }
 
+    /// Accepts any value of the outputs that `is_ignored` selects.
+    pub fn ignore_values(&mut self, is_ignored: &dyn Fn(&Delivery) -> bool) {
+        self.wrong.retain(|output| !is_ignored(output));
+        for (_, row) in &mut self.rows {
+            row.wrong.take_if(|output| is_ignored(output));
+        }
+    }
+
+    /// Takes the outputs that `is_ignored` selects for neither lost, duplicated nor unexpected. The
+    /// totals of the ledger no longer add up afterwards.
+    pub fn ignore_outputs(&mut self, is_ignored: &dyn Fn(&Delivery) -> bool) {
+        self.unexpected.retain(|output| !is_ignored(output));
+        self.duplicates.retain(|output| !is_ignored(output));
+        for (_, row) in self.rows.iter_mut().filter(|(_, row)| is_ignored(row.expected)) {
+            row.first.get_or_insert(row.expected);
+            row.second = None;
+            row.copies = 1;
+        }
+    }
+
     /// Counts the missing outputs of inputs scheduled at `from` or later as pending.
     pub fn set_pending(&mut self, from: Nanos) {
         self.pending_from = Some(from);
@@ -230,6 +250,7 @@ impl<'a> Ledger<'a> {
             unexpected: self.unexpected.len() as u64,
             reordered: self.reordered,
             outdated_ns: None,
+            inputs: None,
         }
     }
 

@@ -39,7 +39,7 @@ impl Signature {
         let found = |checker: &&Checker| grounds.has_violation(**checker);
         kinds.extend(Checker::UNEXCUSED.iter().filter(found).map(Checker::to_string));
         if let Claimed::Guarantee(claimed) = &record.claimed {
-            let broken = broken_claims(claimed, &record.observed).into_iter();
+            let broken = broken_claims(claimed, &record.judged_guarantee()).into_iter();
             kinds.extend(broken.map(|property| property.to_string()));
         }
         let violations = record.history.iter().flat_map(|history| history.violations());
@@ -164,7 +164,19 @@ pub(super) fn shortfall(property: Property, counts: &Counts) -> String {
         1 => "1 output".to_string(),
         count => format!("{} outputs", words::amount(count as f64)),
     };
+    let account = counts.inputs.unwrap_or_default();
+    let inputs = |count: u64| are(words::inputs::inputs(count as f64));
     match property {
+        Property::Gap if account.missing > 0 => format!("{} missing", inputs(account.missing)),
+        Property::Duplicates if account.repeated > 0 => {
+            format!("{} counted twice", inputs(account.repeated))
+        }
+        Property::Value
+            if account.unexplained > 0
+                && (account.guarantee.is_some() || account.missing + account.repeated > 0) =>
+        {
+            format!("{} wrong", are(outputs(account.unexplained)))
+        }
         Property::Settles => "the stream is stuck".to_string(),
         Property::Gap => format!("{} missing", are(outputs(counts.lost))),
         Property::Duplicates => format!("{} duplicated", are(outputs(counts.duplicates))),
@@ -182,9 +194,9 @@ pub(super) fn shortfall(property: Property, counts: &Counts) -> String {
     }
 }
 
-fn are(outputs: String) -> String {
-    let verb = if outputs == "1 output" { "is" } else { "are" };
-    format!("{outputs} {verb}")
+fn are(counted: String) -> String {
+    let verb = if counted.starts_with("1 ") { "is" } else { "are" };
+    format!("{counted} {verb}")
 }
 
 impl fmt::Display for Signature {

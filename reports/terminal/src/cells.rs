@@ -82,7 +82,7 @@ pub const NEVER: &str = "never";
 /// Whether the values of a row stay wrong. Only the judge of strategies knows that; the judge of
 /// services reports any wrong value as diverging.
 pub fn stays_wrong(row: &Row) -> bool {
-    row.observed.value == ValueClass::Diverges && !row.is_of_service()
+    row.shown.value == ValueClass::Diverges && !row.is_of_service()
 }
 
 /// "caught up after 400 ms", for a row that lost nothing and whose values stay wrong, as a count's
@@ -394,7 +394,7 @@ pub fn broke_claim(record: &Record) -> bool {
     let unkept = match &record.claimed {
         Claimed::Guarantee(claim) => {
             let memory_bounded = claim.memory_bounded.and(record.observed.memory_bounded);
-            worse(*claim, Guarantee { memory_bounded, ..record.observed }) != *claim
+            worse(*claim, Guarantee { memory_bounded, ..record.judged_guarantee() }) != *claim
         }
         Claimed::NotCovered(_) => false,
     };

@@ -3,7 +3,7 @@
 
 mod any_node;
 
-use crate::blocks::CarriedReplay;
+use crate::blocks::{CarriedReplay, Task};
 use crate::context::Cx;
 use crate::node::Node;
 use crate::operator::Digest;
@@ -147,6 +147,10 @@ where
 
     fn is_primary(&self) -> bool {
         self.honest.is_primary()
+    }
+
+    fn judged_task(&self) -> Option<&Task> {
+        self.honest.judged_task()
     }
 
     fn digest(&self) -> Option<Digest> {

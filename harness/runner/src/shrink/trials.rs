@@ -212,7 +212,7 @@ impl<'a> Trials<'a> {
 }
 
 fn missed_first(record: &Record) -> Option<Property> {
-    broken_claims(&record.missed_demand()?, &record.observed).first().copied()
+    broken_claims(&record.missed_demand()?, &record.shown_guarantee()).first().copied()
 }
 
 /// The kinds of anomaly by which the history of a run is broken.

@@ -2,6 +2,7 @@
 //!
 //! | question | file |
 //! |---|---|
+//! | Which inputs are missing, or count twice? | [`account`] |
 //! | Was a guarantee broken? | [`checkers`] |
 //! | What does the result depend on? | `conditions` |
 //! | Which faults met which protocol points? | `coverage` |
@@ -17,6 +18,7 @@
 //! | Could a transaction have timed out? | `timeout_in_reach` |
 //! | How long may it take? | [`timeouts`] |
 
+pub mod account;
 pub mod checkers;
 mod conditions;
 mod coverage;

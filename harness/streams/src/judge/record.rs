@@ -1,5 +1,6 @@
 //! The record of a run of a strategy.
 
+use crate::judge::account::NoAccount;
 use crate::judge::checkers::{self, Comparison, ReferenceFacts};
 use crate::judge::conditions::conditions;
 use crate::judge::coverage::coverage;
@@ -61,6 +62,8 @@ pub fn record_with(
     }
     let (recoveries, latency_rise) = comparison.recoveries_and_latency_rise();
     let stop = planned_stop(run, reference, &comparison.ledger);
+    description.warnings.extend(verdict.no_account.map(NoAccount::reason));
+    let predictable = checkers::without_timed_outputs(&comparison);
     let fault = |facts: &FaultFacts| fault(run, facts, recoveries.get(&facts.hit.fault).copied());
     let standstills = standstills(&comparison, &recoveries);
     let mut measured = Measurements {
@@ -77,7 +80,10 @@ pub fn record_with(
         overhead: overhead(reference),
         witnesses: verdict.witnesses,
         excuses: verdict.excuses.iter().map(|excuse| excuse.name().to_string()).collect(),
-        conditions: conditions(&comparison, &verdict.findings.observed),
+        conditions: conditions(
+            predictable.as_ref().unwrap_or(&comparison),
+            &verdict.findings.observed,
+        ),
         retained_unpaired: verdict.retained_unpaired,
         handlers: run.handlers(),
         length_ns: run.length_ns,

@@ -42,6 +42,9 @@ pub(super) fn scale_counts(measured: &mut Measurements, scale: u64) {
         &mut overhead.retained_max,
         retained_unpaired,
     ];
+    if let Some(inputs) = &mut counts.inputs {
+        numbers.extend([&mut inputs.missing, &mut inputs.repeated, &mut inputs.unexplained]);
+    }
     numbers.extend(back_pressure.as_mut().map(|it| &mut it.queue));
     let disruptions = faults.iter_mut().filter_map(|it| it.recovery.as_mut()?.disruption.as_mut());
     let disruptions = disruptions.chain(planned_stop.as_mut().map(|stop| &mut stop.disruption));

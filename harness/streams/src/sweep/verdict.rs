@@ -25,6 +25,7 @@ pub struct Verdict {
     pub covered: bool,
     /// Whether a failure of the sweep that kills no process had no effect.
     pub missed: bool,
+    /// The guarantee that the run showed, by the account of its inputs if it has one.
     pub observed: Guarantee,
     pub lost: u64,
     pub duplicates: u64,
@@ -86,7 +87,7 @@ impl Verdict {
     /// The worst observation.
     pub fn seen(&self) -> SweptOutcome {
         let g = &self.observed;
-        let wrong = g.value != ValueClass::Same || !g.state_same || self.unexpected > 0;
+        let wrong = g.value != ValueClass::Same || !g.state_same;
         if !g.settles {
             SweptOutcome::Stuck
         } else if wrong {
@@ -106,7 +107,7 @@ pub fn judge(run: &RunLog, own: usize, reference: &ReferenceRun) -> Verdict {
     let comparison = Comparison::new(run, &reference.log, &reference.reference_facts);
     let RunVerdict { findings, counts, .. } = checkers::judge(&comparison);
     let covered = matches!(findings.claimed, Claimed::Guarantee(_));
-    let observed = findings.observed;
+    let observed = counts.shown_guarantee(findings.observed);
     let evidence = findings.evidence.clone();
     let Decision { status, reasons, unproven, grounds, .. } = findings.decide(None);
     let was_stopped = grounds.is_some_and(|grounds| grounds.cut_short);

@@ -99,6 +99,7 @@ impl Machines {
         if waits {
             self.faults.waiting.push(fault);
             let is_target = matches!(self.plan.faults[fault].place, PlannedPlace::Node { .. });
+            self.list[node.index()].log.armed.push((fault, awaited.clone()));
             self.list[node.index()].await_fault(fault, awaited, is_target);
         }
         waits

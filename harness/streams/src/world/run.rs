@@ -9,6 +9,7 @@ use aftermath_core::sorting::sort_by_key;
 use aftermath_judge::outputs::Delivery;
 use aftermath_systems::claim::FaultKind;
 use aftermath_systems::operator::Digest;
+use aftermath_systems::plan::InstancePlan;
 use aftermath_systems::protocol::{InstanceId, MILLISECOND, Nanos, NodeId};
 use std::hash::Hasher;
 use std::ops::Range;
@@ -314,6 +315,23 @@ impl RunLog {
         let replicas = &self.plan.systems.instance(instance).replicas;
         let logs = replicas.iter().map(|node| &self.nodes[node.index()].log);
         logs.filter_map(|log| log.activations_after(hit).first()).copied().min()
+    }
+
+    /// The replica that leads an instance at the end. Of two that lead, one has not heard yet that it
+    /// was replaced: the one that took over last leads.
+    pub fn final_leader(&self, instance: &InstancePlan) -> Option<NodeId> {
+        let leading = instance.replicas.iter().filter(|node| self.nodes[node.index()].is_primary);
+        let since = |node: &NodeId| {
+            let marks = &self.nodes[node.index()].log.marks;
+            marks.iter().rfind(|mark| mark.name == "took-over").map(|mark| mark.at)
+        };
+        // The first of those that have led from the start.
+        leading.copied().rev().max_by_key(since)
+    }
+
+    /// Whether this is a fork of a sweep, whose log lacks what it shares with its reference run.
+    pub fn is_fork(&self) -> bool {
+        self.nodes.iter().any(|node| !node.log.armed.is_empty())
     }
 
     /// The limit at which the run was ended, if it was.

@@ -76,6 +76,45 @@ pub struct Counts {
     /// `sink.reads` is `"upsert"`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub outdated_ns: Option<u64>,
+    /// What became of the inputs of a stream job with counts, sums or windows. `None` in all other
+    /// runs, if the run did not drain, and in records of earlier releases.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub inputs: Option<InputCounts>,
+}
+
+impl Counts {
+    /// The guarantee of the account of inputs, or else the one that was `observed` in the outputs.
+    pub fn shown_guarantee(&self, observed: Guarantee) -> Guarantee {
+        self.inputs.and_then(|inputs| inputs.guarantee).unwrap_or(observed)
+    }
+
+    /// Whether outputs may differ from the reference run without being lost or wrong.
+    pub fn depends_on_time(&self) -> bool {
+        self.inputs.is_some_and(|inputs| inputs.depends_on_time)
+    }
+}
+
+/// Numbers of inputs, by how often the results of a stream job contain them.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+pub struct InputCounts {
+    /// Inputs that a count, sum or window should contain and does not.
+    pub missing: u64,
+    /// Inputs that a count, sum or window contains more than once.
+    pub repeated: u64,
+    /// Wrong or unexpected outputs that missing and repeated inputs do not explain.
+    pub unexplained: u64,
+    /// Whether the content of some results is unknown, so that more inputs may be missing or
+    /// repeated.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_partial: bool,
+    /// Whether an operator depends on time or arrival order. Its outputs are then judged by their
+    /// inputs, and it is no error if `lost`, `wrong` or `unexpected` count them.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub depends_on_time: bool,
+    /// The guarantee that the run showed, if missing inputs count as a gap and repeated ones as
+    /// duplicates, and the values that they explain as right. `None` if it equals `observed`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub guarantee: Option<Guarantee>,
 }
 
 pub(super) fn is_zero(number: &u64) -> bool {

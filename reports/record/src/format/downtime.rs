@@ -162,7 +162,7 @@ impl Record {
     /// Whether values never become right again. Only the judge of strategies knows that, because
     /// the judge of services reports any wrong value as diverging.
     fn stays_wrong(&self) -> bool {
-        self.observed.value == ValueClass::Diverges
+        self.shown_guarantee().value == ValueClass::Diverges
             && self.run.world != SERVICE
             && !self.run.is_real()
             && self.last_recovery().is_some_and(|last| last.disruption.is_some())

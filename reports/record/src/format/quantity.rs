@@ -16,7 +16,7 @@
 
 use crate::format::application::{Application, Cost, Output};
 use crate::format::history::{History, kind};
-use crate::format::record::{BackPressure, Record, Recovery, Time};
+use crate::format::record::{BackPressure, InputCounts, Record, Recovery, Time};
 use serde::{Deserialize, Serialize};
 
 /// A measured number, in the unit of its quantity.
@@ -148,6 +148,11 @@ enum Read {
     Output(fn(&Output) -> Option<Number>),
 }
 
+/// A number of the account of inputs. A partial account has none, so that it meets no limit.
+fn of_inputs(record: &Record, number: fn(InputCounts) -> u64) -> Option<u64> {
+    record.counts.inputs.filter(|inputs| !inputs.is_partial).map(number)
+}
+
 use Columns::{All, Max, Mean, No};
 
 quantities! {
@@ -173,6 +178,12 @@ quantities! {
         Both r => r.counts.reordered, h => h.count(kind::REORDERED);
     /// The longest time for which a table row went back to a stale value.
     Outdated "outdated", Nanoseconds, No, Run r => r.counts.outdated_ns;
+    /// Inputs that a count, sum or window should contain and does not.
+    InputsMissing "inputs.missing", Count, No, Run r => of_inputs(r, |inputs| inputs.missing);
+    /// Inputs that a count, sum or window contains more than once.
+    InputsRepeated "inputs.repeated", Count, No, Run r => of_inputs(r, |inputs| inputs.repeated);
+    /// Wrong or unexpected outputs that missing and repeated inputs do not explain.
+    Unexplained "inputs.unexplained", Count, No, Run r => r.counts.inputs.map(|it| it.unexplained);
 
     /// Inputs that a service rejected, or that timed out.
     Refused "refused", Count, All("refused"), Run r => r.refused;

@@ -6,7 +6,7 @@ use crate::format::application::Application;
 pub use crate::format::checker::Checker;
 use crate::format::conditions::Conditions;
 use crate::format::counts::is_zero;
-pub use crate::format::counts::{Counts, Guarantee, ValueClass};
+pub use crate::format::counts::{Counts, Guarantee, InputCounts, ValueClass};
 use crate::format::coverage::RunCoverage;
 use crate::format::evidence::Unproven;
 use crate::format::grounds::Grounds;
@@ -267,7 +267,8 @@ pub struct Record {
     /// What the result depends on, and why outputs were lost.
     #[serde(default, skip_serializing_if = "Conditions::is_empty")]
     pub conditions: Conditions,
-    /// The guarantee that the run showed.
+    /// The guarantee that the run showed, if its outputs are compared with the reference run.
+    /// `counts.inputs.guarantee` refines it.
     pub observed: Guarantee,
     /// Numbers of outputs, compared with the reference run.
     pub counts: Counts,
@@ -386,6 +387,17 @@ impl Computer {
 pub const LAG_MARGIN: u64 = 50_000;
 
 impl Record {
+    /// The guarantee that the run showed, by the account of its inputs if it has one. A total that
+    /// lacks some inputs is at most once here, whereas `observed` calls it wrong.
+    pub fn shown_guarantee(&self) -> Guarantee {
+        self.counts.shown_guarantee(self.observed)
+    }
+
+    /// The guarantee that `claimed` is compared with.
+    pub fn judged_guarantee(&self) -> Guarantee {
+        if self.counts.depends_on_time() { self.shown_guarantee() } else { self.observed }
+    }
+
     /// Whether measured CPU time took virtual time in the run.
     pub fn is_charged(&self) -> bool {
         self.history.as_ref().is_some_and(|history| history.is_charged)

@@ -152,7 +152,7 @@ impl Extent {
         if exact + spread.beyond == 0 {
             return None;
         }
-        let stays_wrong = row.observed.value == ValueClass::Diverges && !row.is_of_service();
+        let stays_wrong = row.shown.value == ValueClass::Diverges && !row.is_of_service();
         let certainty = if quantity == Quantity::NormalAgain && stays_wrong {
             Certainty::Never
         } else if spread.is_incomplete() {

@@ -93,6 +93,8 @@ pub struct Row {
     pub cross_checked: u64,
     /// The worst that was observed, over all runs, component by component.
     pub observed: Guarantee,
+    /// The worst [`Record::shown_guarantee`] of all runs, component by component.
+    pub shown: Guarantee,
     /// The faults of all runs, as nouns in a sentence: "a lost machine".
     pub faults: Vec<String>,
     /// Set if the runs are judged by their histories. Then `aftermath_terminal::history_summary` has the
@@ -267,6 +269,9 @@ impl Row {
 
     /// The worst of all runs.
     pub fn outcome(&self) -> Outcome {
+        if self[Quantity::Unexplained].n > 0 {
+            return Outcome::shown(&self.shown, self.without_effect()).unless(self.is_unproven());
+        }
         Outcome::new(|quantity| self[quantity].above_zero > 0, self.without_effect())
             .unless(self.is_unproven())
     }
@@ -290,7 +295,7 @@ impl Row {
             let kinds: Vec<&str> = runs.anomalies.iter().map(|total| &*total.kind).collect();
             return words::history::observed_kinds(&kinds, self.is_unproven(), runs.measured());
         }
-        if self.is_unproven() { NO_GUARANTEE.to_owned() } else { guarantee(&self.observed) }
+        if self.is_unproven() { NO_GUARANTEE.to_owned() } else { guarantee(&self.shown) }
     }
 
     /// Whether there should have been faults, and none had an effect.
@@ -394,6 +399,7 @@ impl Row {
             stepping: None,
             cross_checked: 0,
             observed: record.observed,
+            shown: record.shown_guarantee(),
             faults: Vec::new(),
             history: None,
             system: None,
@@ -449,6 +455,7 @@ impl Row {
     /// Adds what was claimed for a run, demanded of it and observed in it.
     fn add_guarantees(&mut self, record: &Record) {
         self.observed = worse(self.observed, record.observed);
+        self.shown = worse(self.shown, record.shown_guarantee());
         for excuse in &record.excuses {
             *self.excuses.entry(excuse.clone()).or_default() += 1;
         }

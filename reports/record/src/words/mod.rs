@@ -9,6 +9,7 @@
 
 pub mod application;
 pub mod history;
+pub mod inputs;
 pub mod outcome;
 pub mod step_run;
 mod transactions;
@@ -78,6 +79,9 @@ pub fn happened(record: &Record) -> String {
     if let Some(history) = &record.history {
         return history::happened(record, history);
     }
+    if let Some(of_inputs) = inputs::happened(record) {
+        return of_inputs;
+    }
     let c = &record.counts;
     let parts = [
         (c.lost, if c.lost == 1 { "was lost" } else { "were lost" }),
@@ -124,7 +128,11 @@ pub fn observed(record: &Record) -> String {
     if let Some(history) = &record.history {
         return history::observed(record, history);
     }
-    if record.is_unproven() { NO_GUARANTEE.to_owned() } else { guarantee(&record.observed) }
+    if record.is_unproven() {
+        NO_GUARANTEE.to_owned()
+    } else {
+        guarantee(&record.shown_guarantee())
+    }
 }
 
 /// A number in the unit that people read: "289 ms", "13 %", "13,010".

@@ -74,7 +74,21 @@ impl Outcome {
         let inconclusive = record.status == Status::Inconclusive;
         let idle = (planned || inconclusive) && record.faults.iter().all(is_idle);
         let any = |quantity: Quantity| quantity.read(record).is_some_and(|n| n.at_least() > 0);
-        Outcome::new(any, idle).unless(record.is_unproven())
+        let outcome = match record.counts.inputs {
+            Some(_) => Outcome::shown(&record.shown_guarantee(), idle),
+            None => Outcome::new(any, idle),
+        };
+        outcome.unless(record.is_unproven())
+    }
+
+    /// The outcome of runs whose inputs were counted, and showed this guarantee.
+    pub(crate) fn shown(guarantee: &Guarantee, without_effect: bool) -> Outcome {
+        let any = |quantity| match quantity {
+            Quantity::Lost => guarantee.gap,
+            Quantity::Duplicates => guarantee.duplicates,
+            _ => guarantee.value != ValueClass::Same,
+        };
+        Outcome::new(any, without_effect)
     }
 
     /// This outcome, unless evidence for it is missing. Wrong values were seen in any case.

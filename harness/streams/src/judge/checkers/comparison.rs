@@ -2,6 +2,7 @@
 //! computed once.
 
 use super::ReferenceFacts;
+use crate::judge::account::{InputAccount, NoAccount};
 use crate::judge::failovers::{Failover, failovers};
 use crate::judge::impact::{FaultFacts, fault_facts};
 use crate::judge::metrics::disruption::disruptions;
@@ -14,7 +15,10 @@ use crate::world::run::RunLog;
 use aftermath_judge::ledger::{Ledger, show};
 use aftermath_judge::outputs::{Delivery, Names, Outputs};
 use aftermath_record::record::Recovery;
-use aftermath_systems::protocol::{Nanos, Payload, SemanticId};
+use aftermath_systems::claim::{Answer, Situation};
+use aftermath_systems::operator::OperatorClass;
+use aftermath_systems::protocol::{Nanos, OperatorId, Payload, SemanticId};
+use std::cell::OnceCell;
 use std::collections::BTreeMap;
 
 pub struct Comparison<'a> {
@@ -33,6 +37,10 @@ pub struct Comparison<'a> {
     pub outages: Vec<Outage>,
     /// Whether `drain_within` ended the run while it could still have drained.
     pub out_of_time: bool,
+    /// The account of inputs, once it has been asked for.
+    pub(super) account: OnceCell<Result<InputAccount, NoAccount>>,
+    /// Whether the ledger leaves the outputs of operators that depend on time to that account.
+    pub(super) ignores_timed_outputs: bool,
 }
 
 impl<'a> Comparison<'a> {
@@ -80,7 +88,30 @@ impl<'a> Comparison<'a> {
             recoveries,
             outages,
             out_of_time,
+            account: OnceCell::new(),
+            ignores_timed_outputs: false,
         }
+    }
+
+    /// Whether the results of an operator are judged by the inputs that they contain, because the
+    /// reference run cannot predict them.
+    pub(super) fn is_judged_by_inputs(&self, operator: OperatorId) -> bool {
+        let scope = self.reference_facts.account_scope.as_ref();
+        self.ignores_timed_outputs && scope.is_some_and(|scope| scope.at(operator).depends_on_time)
+    }
+
+    /// What the strategy of an operator claims for a situation in this run.
+    pub(super) fn claim(&self, operator: OperatorId, situation: &Situation) -> Answer {
+        let plan = &self.run.plan;
+        let mut situation = *situation;
+        // No reader has seen the outputs that a recovery computes differently.
+        if self.ignores_timed_outputs
+            && situation.committed
+            && plan.strategy(operator).rolls_back_outputs()
+        {
+            situation.class = situation.class.min(OperatorClass::Deterministic);
+        }
+        plan.claim(operator, &situation)
     }
 
     /// The recoveries as records have them, by the number of the fault. No verdict needs downtime,

@@ -6,6 +6,7 @@ mod claims;
 mod comparison;
 mod durability;
 mod evidence;
+mod inputs;
 mod leader;
 mod memory;
 mod pair;
@@ -15,9 +16,10 @@ mod value;
 
 pub use claims::{Excuse, losses};
 pub use comparison::Comparison;
+pub(super) use inputs::without_timed_outputs;
 pub use memory::shortest_stretch;
-pub(super) use value::classify as classify_values;
 
+use crate::judge::account::{AccountScope, ExpectedInputs, NoAccount};
 use crate::judge::failed_checkpoints;
 use crate::judge::impact::{FaultFacts, idle, unreached};
 use crate::judge::metrics::idle;
@@ -31,13 +33,14 @@ use aftermath_judge::finding::Finding;
 use aftermath_judge::lag::{NormalLag, worst_lag};
 use aftermath_judge::ledger::WITNESSES_MAX;
 use aftermath_judge::order::Order;
-use aftermath_judge::signature::broken_properties;
+use aftermath_judge::signature::{broken_claims, broken_properties};
 use aftermath_judge::status::{AfterHealing, Findings};
 use aftermath_record::record::{
-    Checker, Claimed, Counts, Guarantee, LAG_MARGIN, Unreached, Witness,
+    Checker, Claimed, Counts, Guarantee, LAG_MARGIN, Unreached, ValueClass, Witness,
 };
 use aftermath_record::words;
 use aftermath_systems::protocol::Nanos;
+use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Facts about a run without faults. They are the same for all runs that are compared with it.
@@ -67,6 +70,10 @@ pub struct ReferenceFacts {
     silent_sink: Option<String>,
     /// Whether the dataflow itself may keep ever more tuples.
     has_idle_branch: bool,
+    /// What the account of inputs covers; `None` if the job has no aggregates.
+    account_scope: Option<AccountScope>,
+    /// The inputs of its aggregates, once a run has needed them.
+    expected_inputs: OnceCell<Result<ExpectedInputs, NoAccount>>,
 }
 
 impl ReferenceFacts {
@@ -83,6 +90,8 @@ impl ReferenceFacts {
             spoilt_by_restarts: failed_checkpoints::spoil(reference, wrong.is_some()),
             has_idle_branch: silent_sink.is_some() || idle::stalls(reference, lag),
             silent_sink,
+            account_scope: AccountScope::of(&reference.plan.systems),
+            expected_inputs: OnceCell::new(),
             lag_normal_ns: lag + LAG_MARGIN,
             normal_lag: normal_lag(reference),
             overloaded: is_overloaded(reference),
@@ -113,44 +122,84 @@ pub struct RunVerdict {
     pub retained_unpaired: u64,
     /// The excuses that applied.
     pub excuses: BTreeSet<Excuse>,
+    /// Why the inputs were not counted, although the job has aggregates.
+    pub no_account: Option<NoAccount>,
 }
 
 pub fn judge(case: &Comparison) -> RunVerdict {
     judge_without(case, None)
 }
 
-/// Judges as if one excuse did not exist. That shows whether a run needs it.
-pub fn judge_without(case: &Comparison, excuse: Option<Excuse>) -> RunVerdict {
+/// What the ledger and the final states of a run show.
+struct Observation {
+    guarantee: Guarantee,
+    counts: Counts,
+    values: value::Values,
+    wrong_states: Vec<Witness>,
+}
+
+fn observe(
+    case: &Comparison,
+    memory_bounded: Option<bool>,
+    mut wrong_states: Vec<Witness>,
+) -> Observation {
     let run = case.run;
     let counts = case.ledger.counts();
-    let memory = memory::check(case);
-    let unfinished = unfinished(case);
     // A run that was ended early has no final state.
-    let is_cut_short = unfinished.is_some()
+    let is_cut_short = unfinished(case).is_some()
         || run.exceeded().or(case.reference.exceeded()).is_some()
         || case.out_of_time
         || run.ended == Ended::Panicked;
-    let state = if is_cut_short { Vec::new() } else { state::check(case) };
-    let drained = run.ended == Ended::Drained || is_cut_short;
+    if is_cut_short {
+        wrong_states.clear();
+    }
     let values = value::classify(case);
-    let observed = Guarantee {
+    let guarantee = Guarantee {
         gap: counts.lost > 0,
         duplicates: counts.duplicates > 0,
         value: values.class(),
-        state_same: state.is_empty(),
-        memory_bounded: memory.bounded,
-        settles: drained,
+        state_same: wrong_states.is_empty(),
+        memory_bounded,
+        settles: run.ended == Ended::Drained || is_cut_short,
     };
+    Observation { guarantee, counts, values, wrong_states }
+}
+
+/// Judges as if one excuse did not exist. That shows whether a run needs it.
+pub fn judge_without(whole: &Comparison, excuse: Option<Excuse>) -> RunVerdict {
+    let run = whole.run;
+    let memory = memory::check(whole);
+    let unfinished = unfinished(whole);
+    // The record always has the plain comparison with the reference run. The verdict leaves out what
+    // that run cannot predict, if the account of inputs stands in for it.
+    let mut observation = observe(whole, memory.bounded, state::check(whole));
+    let recorded = observation.guarantee;
+    let mut counts = observation.counts;
+    let predictable = without_timed_outputs(whole);
+    if let Some(case) = &predictable {
+        observation = observe(case, memory.bounded, state::check(case));
+    }
+    let case = predictable.as_ref().unwrap_or(whole);
+    let Observation { guarantee: observed, values, .. } = observation;
+    let account = inputs::account(whole);
+    if let (Some(Ok(account)), Some(scope)) = (account, &case.reference_facts.account_scope) {
+        let mut of_inputs = inputs::counts(case, scope, account, observed);
+        of_inputs.guarantee.take_if(|shown| *shown == recorded);
+        counts.inputs = Some(of_inputs);
+    }
     let excuses = claims::excuses(case, excuse);
     let claimed = claims::claimed(case, &excuses);
     // The end of the stream empties some windows, so the right state alone shows nothing.
     let ends_wrong = values == value::Values::Untested
         && (!observed.state_same || value::are_wrong_to_the_end(case));
-    let mut evidence = evidence::collect(case, &counts, ends_wrong, &claimed);
+    // Only the whole ledger shows whether outputs came again after a loss.
+    let lacks_inputs = counts.inputs.is_some_and(|inputs| inputs.missing > 0);
+    let mut evidence =
+        evidence::collect(if lacks_inputs { whole } else { case }, &counts, ends_wrong, &claimed);
 
     let said = |w: &Witness| Finding::new(w.checker, format!("{}: {}", w.checker, w.subject));
     // No claim excuses these: they are bugs of aftermath.
-    let mut violations = case.ledger.broken_identities();
+    let mut violations = whole.ledger.broken_identities();
     let mut witnesses = Vec::from_iter(case.reference_facts.wrong.clone());
     violations.extend(witnesses.iter().map(said));
     // Every strategy promises these.
@@ -165,14 +214,30 @@ pub fn judge_without(case: &Comparison, excuse: Option<Excuse>) -> RunVerdict {
 
     if let Claimed::Guarantee(claim) = &claimed {
         let mut evidence = case.ledger.witnesses(WITNESSES_MAX);
-        evidence.extend(state.into_iter().take(WITNESSES_MAX));
+        evidence.extend(observation.wrong_states.into_iter().take(WITNESSES_MAX));
         evidence.extend(memory.witness);
-        evidence.extend((!drained).then(|| stuck(run)));
-        let (sentences, evidence) = broken_properties(claim, &observed, &counts, evidence);
+        evidence.extend((!observed.settles).then(|| stuck(run)));
+        let (sentences, evidence) =
+            broken_properties(claim, &observed, &observation.counts, evidence);
         witnesses.extend(evidence);
         broken.extend(sentences);
     }
-    let (unexplained, examples, applied) = claims::apply(case, &excuses, &observed);
+    let (mut unexplained, mut examples, mut applied) = claims::apply(case, &excuses, &observed);
+    // A claim that allows wrong values does not allow them in both directions.
+    let has_excused_values = (observed.value != ValueClass::Same || !observed.state_same)
+        && !matches!(&claimed, Claimed::Guarantee(claim) if !broken_claims(claim, &observed).is_empty());
+    match account {
+        Some(Ok(account)) => {
+            let found = claims::miscounted::check(case, &excuses, account, has_excused_values);
+            unexplained.extend(found.findings);
+            examples.extend(found.witnesses);
+            applied.extend(found.applied);
+        }
+        Some(Err(why)) if has_excused_values && !claims::miscounted::excuses_a_loss(&excuses) => {
+            evidence.undecided.push(why.reason());
+        }
+        _ => {}
+    }
     if let (Some(first), Some(at)) = (unexplained.first(), claims::late_timeout(case, &excuses)) {
         evidence.after_healing = AfterHealing::NotSeen(format!(
             "transactions still timed out at {}, from a backlog or a bug; raise \
@@ -205,10 +270,19 @@ pub fn judge_without(case: &Comparison, excuse: Option<Excuse>) -> RunVerdict {
         unfinished,
         evidence,
         claimed,
-        observed,
+        observed: recorded,
     };
+    let no_account = account.and_then(|account| account.as_ref().err().copied());
     let retained_unpaired = memory.unpaired_max;
-    RunVerdict { findings, counts, witnesses, unreached, retained_unpaired, excuses: applied }
+    RunVerdict {
+        findings,
+        counts,
+        witnesses,
+        unreached,
+        retained_unpaired,
+        excuses: applied,
+        no_account,
+    }
 }
 
 /// Why nothing can be said about a run that was ended before its stream: a fault that still lasts

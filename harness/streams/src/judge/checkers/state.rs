@@ -5,14 +5,19 @@
 //! state although it has the same inputs as its leader.
 
 use super::Comparison;
-use crate::world::run::{NodeLog, RunLog};
+use crate::world::run::RunLog;
 use aftermath_record::record::{Checker, Witness};
 use aftermath_systems::operator::{Digest, OperatorClass, Span};
 use aftermath_systems::plan::InstancePlan;
-use aftermath_systems::protocol::NodeId;
+use aftermath_systems::protocol::{NodeId, OperatorId};
 
 /// The replicas with another state than without faults.
 pub fn check(case: &Comparison) -> Vec<Witness> {
+    check_except(case, &|operator| case.is_judged_by_inputs(operator))
+}
+
+/// As [`check`], but the operators for which `may_differ` holds need only have leaders.
+pub fn check_except(case: &Comparison, may_differ: &dyn Fn(OperatorId) -> bool) -> Vec<Witness> {
     let systems = &case.run.plan.systems;
     let mut witnesses = Vec::new();
     for instance in &systems.instances {
@@ -23,6 +28,9 @@ pub fn check(case: &Comparison) -> Vec<Witness> {
         let name = format!("{}/{}", operator.name, instance.index);
         let expected = leader(case.reference, instance).map(|digest| digest.state);
         let leading = leader(case.run, instance);
+        if leading.is_some() && may_differ(instance.operator) {
+            continue;
+        }
         // The replicas of an arbitrary operator drift apart.
         let drifts =
             operator.operator().is_some_and(|logic| logic.class() == OperatorClass::Arbitrary);
@@ -59,6 +67,7 @@ pub fn is_wrong_for_good(case: &Comparison) -> bool {
         let operator = systems.operator(instance.operator).operator();
         let found = state(case.run, instance);
         operator.is_some_and(|logic| logic.span() == Span::Unbounded)
+            && !case.is_judged_by_inputs(instance.operator)
             && found.is_some()
             && found != state(case.reference, instance)
     })
@@ -68,16 +77,7 @@ fn told(state: Option<u64>) -> String {
     state.map_or("no leader".to_string(), |digest| format!("state {digest:016x}"))
 }
 
-/// What the leading replica has. Of two that lead, one has not heard yet that it was replaced: the
-/// one that took over last leads.
+/// The final state of the leading replica.
 fn leader<'r>(run: &'r RunLog, instance: &InstancePlan) -> Option<&'r Digest> {
-    let nodes = instance.replicas.iter().map(|node| &run.nodes[node.index()]);
-    let leading = nodes.filter(|node| node.is_primary);
-    let since = |node: &&NodeLog| {
-        let marks = node.log.marks.iter().rev();
-        marks.clone().find(|mark| mark.name == "took-over").map(|mark| mark.at)
-    };
-    // The first of those that have led from the start.
-    let leader = leading.rev().max_by_key(since);
-    leader.and_then(|node| node.digest.as_ref())
+    run.nodes[run.final_leader(instance)?.index()].digest.as_ref()
 }

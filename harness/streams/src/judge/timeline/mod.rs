@@ -6,7 +6,7 @@ mod lanes;
 mod messages;
 mod moments;
 
-use crate::judge::checkers::{Comparison, classify_values};
+use crate::judge::checkers::{Comparison, judge, without_timed_outputs};
 use crate::judge::impact::FaultFacts;
 use crate::world::machine::{Content, Passage};
 use crate::world::run::RunLog;
@@ -82,6 +82,10 @@ impl Scene<'_> {
 
 /// `stretch`: the instants between which messages are told; around the last fault, if left out.
 pub fn timeline(case: &Comparison, stretch: Option<&Range<Nanos>>) -> Timeline {
+    let verdict = judge(case);
+    let shown = verdict.counts.shown_guarantee(verdict.findings.observed);
+    let predictable = without_timed_outputs(case);
+    let case = predictable.as_ref().unwrap_or(case);
     // The last fault that had an effect, as in tables.
     let last = case.faults.iter().rev();
     let fault = last.clone().find(|fault| fault.counts()).or(last.clone().next());
@@ -96,7 +100,7 @@ pub fn timeline(case: &Comparison, stretch: Option<&Range<Nanos>>) -> Timeline {
         dataflow: dataflow(&case.run.plan.systems, &case.faults),
         surplus: surplus(&case.run.deliveries, expected, zero),
         wrong: wrong.map(|(first, last)| (micros(*first, zero), micros(*last, zero))),
-        stays_wrong: classify_values(case).class() == ValueClass::Diverges,
+        stays_wrong: shown.value == ValueClass::Diverges,
         ..Timeline::default()
     };
     let has_messages = case.run.nodes.iter().all(|node| node.log.passages.is_some());

@@ -6,7 +6,7 @@ use super::input_waits::InputWaits;
 use super::passages::Passages;
 use super::state_writes::StateWrites;
 use super::steps::{EffectKind, EventKind, Step, is_output};
-use crate::plan::{Limits, LinkImpact};
+use crate::plan::{Awaited, Limits, LinkImpact};
 use aftermath_judge::outputs::Delivery;
 use aftermath_systems::protocol::{
     Cause, ChannelId, Effect, Event, Nanos, Positions, SaveKey, SemanticId,
@@ -92,6 +92,8 @@ pub struct MachineLog {
     pub steps: Option<Vec<Step>>,
     /// Whether events and effects are left out of the machine's hash, for sweeps.
     pub skips_hash: bool,
+    /// The faults that a sweep has armed at this machine, each with the event that it waits for.
+    pub armed: Vec<(usize, Awaited)>,
     /// Every handled event in full, for people.
     pub trace: Option<Vec<TraceEvent>>,
     /// The trace has the events from this instant on, ns.

@@ -65,6 +65,7 @@ use aftermath_systems::context::Cx;
 use aftermath_systems::operator::Digest;
 use aftermath_systems::plan::OperatorRole;
 use aftermath_systems::protocol::{Effects, Event, Nanos, NodeId, Positions, RestartFrom, Stored};
+use aftermath_systems::provenance::{AdditionId, Aggregate};
 use agenda::{ANY_INCARNATION, Agenda, ScheduledWork, StartState, Work, WorkClass, WorkKey};
 use credits::Credits;
 use faults::ActiveFaults;
@@ -427,6 +428,11 @@ impl Machine {
     /// Operator state, if the process runs an operator.
     pub fn digest(&self) -> Option<Digest> {
         self.process.node.as_ref().and_then(|node| node.digest())
+    }
+
+    /// The aggregates in the operator's state, if the run notes their provenance.
+    pub(crate) fn tracked_aggregates(&self) -> Option<Vec<(Aggregate, AdditionId)>> {
+        self.process.node.as_ref()?.judged_task()?.operator.tracked_aggregates()
     }
 
     pub fn hash(&self) -> u64 {

@@ -13,7 +13,8 @@
 //! - An excuse that covers everything does so from its outage on, and the run is not covered. The
 //!   excuses for arrival times do that too, but an error at another sink still breaks the run.
 //!
-//! The following are not bounded, so a bug can hide in them:
+//! The following are not bounded here. A bug can hide in them, unless it shows in the account of
+//! inputs, which `miscounted` checks:
 //!
 //! - The number of copies of an excused output, and the final state if `state_same` is false.
 //! - The outputs of a join or a closing window with wrong state. They may be lost or unexpected
@@ -78,11 +79,11 @@ pub fn downstream(systems: &Plan, mut pending: BTreeSet<OperatorId>) -> BTreeSet
 
 /// An excuse in one outage.
 #[derive(PartialEq)]
-struct Bound {
-    excuse: Excuse,
-    answer: Answer,
-    outage: Outage,
-    scope: Scope,
+pub(super) struct Bound {
+    pub excuse: Excuse,
+    pub answer: Answer,
+    pub outage: Outage,
+    pub scope: Scope,
 }
 
 pub struct Excuses<'a> {
@@ -93,7 +94,7 @@ pub struct Excuses<'a> {
     pub joined: Answer,
     /// The distinct claims that were joined, in order.
     pub answers: Vec<(Excuse, Answer)>,
-    bounds: Vec<Bound>,
+    pub(super) bounds: Vec<Bound>,
 }
 
 impl<'a> Excuses<'a> {
@@ -103,7 +104,11 @@ impl<'a> Excuses<'a> {
     }
 
     pub fn admits(&self, excuse: Excuse) -> bool {
-        self.without != Some(excuse)
+        use Excuse::{BackPressure, DelayedByFailover, DelayedByFault, OutputBuffer};
+        // An input that is merely late must still count once.
+        let is_of_delay =
+            matches!(excuse, DelayedByFailover | DelayedByFault | BackPressure | OutputBuffer);
+        self.without != Some(excuse) && !(is_of_delay && self.case.ignores_timed_outputs)
     }
 
     /// Lowers the claim for the outage around `at`. Outside all outages no output is excused.

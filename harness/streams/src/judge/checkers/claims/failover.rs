@@ -63,7 +63,7 @@ pub fn add_failed_checkpoints(case: &Comparison, excuses: &mut Excuses) {
     let systems = &case.run.plan.systems;
     for (at, coordinator) in failed_checkpoints::rollbacks(run) {
         for operator in operators_hit(systems, coordinator) {
-            let answer = run.plan.claim(operator, &undisturbed(systems, operator));
+            let answer = case.claim(operator, &undisturbed(systems, operator));
             let missed = misses_inputs(run, operator).then(|| gap(run, operator));
             for answer in [answer].into_iter().chain(missed) {
                 let scope = Scope::behind(systems, vec![operator], answer);
@@ -88,7 +88,7 @@ pub fn allow_rollbacks(case: &Comparison, excuses: &mut Excuses) {
             let took_over = run.first_mark(*instance, "took-over", outage.start);
             let is_task = systems.operator(operator).operator().is_some();
             if is_task && took_over.is_some_and(|at| outage.contains(at)) {
-                let answer = run.plan.claim(operator, &undisturbed(systems, operator));
+                let answer = case.claim(operator, &undisturbed(systems, operator));
                 let missed = misses_inputs(run, operator).then(|| gap(run, operator));
                 for answer in [answer].into_iter().chain(missed) {
                     let scope = Scope::behind(systems, vec![operator], answer);
@@ -122,7 +122,7 @@ fn answers(
         let upstream_repeats = all.upstream_repeats(case, failover, operator);
         let under_repair = UnderRepair { upstream_repeats, ..repairs.at(case, failover, operator) };
         let situation = situation(case, failover, fault, operator, under_repair);
-        (Excuse::Failover, run.plan.claim(operator, &situation))
+        (Excuse::Failover, case.claim(operator, &situation))
     };
     let hit = operators_hit(systems, failover.node);
     let missed = hit.iter().filter(|operator| misses_inputs(run, **operator));
@@ -135,7 +135,7 @@ fn answers(
         behind.any(|id| systems.operator(id).outputs.is_empty() && !changed.contains(&id))
     };
     let of_operator = |operator| {
-        let delays = depends_on_arrival(systems, operator);
+        let delays = !case.ignores_timed_outputs && depends_on_arrival(systems, operator);
         let claimed = (!delays || feeds_other_sinks(operator)).then(|| answer(operator));
         delays.then_some(delayed).into_iter().chain(claimed)
     };

@@ -19,7 +19,7 @@ pub fn add(case: &Comparison, excuses: &mut Excuses) {
         for operator in operators_hit(systems, node) {
             let fault = run.kind(misread.fault);
             let situation = Situation { fault, ..undisturbed(systems, operator) };
-            excuses.add(Excuse::LostSave, run.plan.claim(operator, &situation), misread.at);
+            excuses.add(Excuse::LostSave, case.claim(operator, &situation), misread.at);
         }
     }
 }

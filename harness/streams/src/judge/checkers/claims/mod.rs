@@ -12,6 +12,7 @@ mod failover;
 mod filtered;
 mod gave_up;
 mod lost_saves;
+pub mod miscounted;
 mod redelivered;
 mod repairs;
 mod rescaling;
@@ -22,7 +23,6 @@ mod unfenced;
 
 use super::Comparison;
 use crate::plan::reach::undisturbed;
-use crate::world::run::RunLog;
 use aftermath_judge::finding::Finding;
 use aftermath_record::conditions::Loss;
 use aftermath_record::record::{Claimed, Guarantee, ValueClass, Witness};
@@ -37,7 +37,7 @@ pub use transactions::late_timeout;
 /// decides which reason a run that is not covered gets, and which of two excuses for one output is
 /// recorded.
 pub fn excuses<'a>(case: &'a Comparison<'a>, without: Option<Excuse>) -> Excuses<'a> {
-    let mut excuses = Excuses::new(case, standing(case.run), without);
+    let mut excuses = Excuses::new(case, standing(case), without);
     gave_up::add(case, &mut excuses);
     arrival::add(case, &mut excuses);
     redelivered::add(case, &mut excuses);
@@ -132,8 +132,8 @@ fn loss(excuse: Excuse, answer: Answer) -> Option<Loss> {
 }
 
 /// The promise while nothing fails: everything, except that memory may grow.
-fn standing(run: &RunLog) -> Claim {
-    let systems = &run.plan.systems;
+fn standing(case: &Comparison) -> Claim {
+    let systems = &case.run.plan.systems;
     let mut claim = Claim::PRECISE;
     for (index, operator) in systems.operators.iter().enumerate() {
         if operator.operator().is_none() {
@@ -141,7 +141,7 @@ fn standing(run: &RunLog) -> Claim {
         }
         let id = OperatorId(index as u16);
         let situation = undisturbed(systems, id);
-        claim.memory_bounded &= match run.plan.claim(id, &situation) {
+        claim.memory_bounded &= match case.claim(id, &situation) {
             Answer::Claim(of_operator) => of_operator.memory_bounded,
             Answer::NotCovered(_) => false,
         };

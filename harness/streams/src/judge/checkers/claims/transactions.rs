@@ -31,7 +31,7 @@ pub fn add(case: &Comparison, excuses: &mut Excuses) {
             let lost = if expired { &timeout.lost[..] } else { &[] };
             for operator in operators_hit(systems, sink) {
                 let situation = Situation { expired, ..undisturbed(systems, operator) };
-                let answer = run.plan.claim(operator, &situation);
+                let answer = case.claim(operator, &situation);
                 let scope = Scope::Lost(lost.iter().copied().collect());
                 excuses.add_scoped(Excuse::TransactionTimeout, answer, timeout.at, scope);
             }

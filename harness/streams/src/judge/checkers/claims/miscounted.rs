@@ -1,0 +1,178 @@
+//! Gives each excuse a direction.
+//!
+//! Reports missing inputs, repeated inputs and corrupt values that no excuse covers. A claim that
+//! allows wrong values allows only those that its delivery explains:
+//!
+//! | the claim allows wrong values, and | missing inputs, corrupt values | repeated inputs |
+//! |---|---|---|
+//! | a gap | excused | not excused |
+//! | duplicates | not excused | excused |
+//! | both, or neither | excused | excused |
+
+use super::bounds::{Bound, Excuses, Scope};
+use super::table::Excuse;
+use crate::judge::account::{InputAccount, Miscount};
+use crate::judge::checkers::Comparison;
+use crate::plan::reach::span_ns;
+use aftermath_judge::finding::Finding;
+use aftermath_judge::ledger::WITNESSES_MAX;
+use aftermath_record::record::{Checker, Witness};
+use aftermath_record::words::{amount, plural, seconds};
+use aftermath_systems::claim::{Answer, Delivery, Value};
+use aftermath_systems::protocol::{Nanos, OperatorId, SemanticId};
+use std::collections::BTreeSet;
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Direction {
+    Loss,
+    Repeat,
+}
+
+/// What the account of inputs adds to a verdict.
+#[derive(Default)]
+pub struct Miscounted {
+    pub findings: Vec<Finding>,
+    pub witnesses: Vec<Witness>,
+    /// The excuses that were the first to cover an input behind an operator that depends on time.
+    pub applied: BTreeSet<Excuse>,
+}
+
+/// Checks an account against the excuses. Where the ledger applies, the account is needed only if
+/// `has_excused_values`: otherwise the ledger has seen every difference.
+pub fn check(
+    case: &Comparison,
+    excuses: &Excuses,
+    account: &InputAccount,
+    has_excused_values: bool,
+) -> Miscounted {
+    let systems = &case.run.plan.systems;
+    let is_checked = |at: OperatorId| has_excused_values || case.is_judged_by_inputs(at);
+    let miscounts = &account.miscounts;
+    let mut found = Miscounted::default();
+    for (list, direction, checker, fate) in [
+        (&miscounts.missing, Direction::Loss, Checker::Lost, "missing"),
+        (&miscounts.repeated, Direction::Repeat, Checker::Duplicate, "counted twice"),
+        (&miscounts.missing_in_standby, Direction::Loss, Checker::State, "missing in a standby"),
+    ] {
+        let mut left: Vec<Miscount> =
+            list.iter().filter(|it| is_checked(it.seen_at)).copied().collect();
+        for bound in excuses.bounds.iter().filter(|bound| bound.excuses(direction)) {
+            if left.is_empty() {
+                break;
+            }
+            let last_input = bound.last_miscounted_input(case);
+            left.retain(|it| {
+                let is_covered = it.scheduled <= last_input
+                    && bound.reaches(it.seen_at)
+                    && bound.has_key(it.key);
+                if is_covered && case.is_judged_by_inputs(it.seen_at) {
+                    found.applied.insert(bound.excuse);
+                }
+                !is_covered
+            });
+        }
+        left.sort_by_key(|it| (it.scheduled, it.input));
+        left.dedup_by_key(|it| it.input);
+        let Some(first) = left.first() else { continue };
+        let inputs = Miscount::inputs_in(&left) * systems.settings.scale;
+        let text = format!(
+            "{} {} {fate}, starting with the input at {} in `{}`; no claim allows that",
+            amount(inputs as f64),
+            if inputs == 1 { "input is" } else { "inputs are" },
+            seconds(first.scheduled),
+            systems.operator(first.operator).name,
+        );
+        found.findings.push(Finding::of_claim(checker, text));
+        found.witnesses.extend(left.iter().take(WITNESSES_MAX).map(|it| Witness {
+            checker,
+            subject: format!(
+                "the input at {} in `{}`",
+                seconds(it.scheduled),
+                systems.operator(it.operator).name
+            ),
+            expected: "counted once".into(),
+            observed: fate.into(),
+            at_ns: None,
+        }));
+    }
+
+    let of_values = |at: OperatorId| {
+        excuses.bounds.iter().filter(move |it| it.allows_wrong_values() && it.reaches(at))
+    };
+    let corrupt = account.corrupt.iter().filter(|(sink, _)| {
+        is_checked(*sink) && !of_values(*sink).any(|bound| bound.excuses(Direction::Loss))
+    });
+    let corrupt: Vec<SemanticId> = corrupt.map(|(_, output)| *output).collect();
+    if let Some(first) = corrupt.first() {
+        let text = format!(
+            "the counted inputs do not explain the value of {}, starting with {}",
+            plural(corrupt.len() as u64, "output"),
+            systems.output_name(first)
+        );
+        found.findings.push(Finding::of_claim(Checker::WrongValue, text));
+    }
+    let contradicted = miscounts.contradicted.iter().filter(|at| of_values(**at).next().is_none());
+    let contradicted = contradicted.count() as u64;
+    if contradicted > 0 {
+        let text = format!(
+            "later results contradict {} that a reader had seen",
+            plural(contradicted, "output")
+        );
+        found.findings.push(Finding::of_claim(Checker::WrongValue, text));
+    }
+    // The copy of a window counts its inputs twice, but the copy of a total does not.
+    let excuses_repeats = excuses.bounds.iter().any(|bound| bound.excuses(Direction::Repeat));
+    if account.has_copies && miscounts.repeated.is_empty() && !excuses_repeats {
+        let text = "outputs are duplicated; no claim allows that".to_string();
+        found.findings.push(Finding::of_claim(Checker::Duplicate, text));
+    }
+    found
+}
+
+/// Whether any excuse of the run covers missing inputs.
+pub fn excuses_a_loss(excuses: &Excuses) -> bool {
+    excuses.bounds.iter().any(|bound| bound.excuses(Direction::Loss))
+}
+
+impl Bound {
+    fn excuses(&self, direction: Direction) -> bool {
+        let Answer::Claim(claim) = self.answer else { return true };
+        // These gaps are in the outputs alone: the state has all inputs.
+        if self.scope == Scope::Overwritten || self.excuse == Excuse::FilteredWrongValue {
+            return false;
+        }
+        if let Scope::Lost(outputs) = &self.scope {
+            return direction == Direction::Loss && claim.delivery.gap && !outputs.is_empty();
+        }
+        match direction {
+            _ if claim.delivery == Delivery::NONE => {
+                claim.value != Value::Same || !claim.state_same
+            }
+            Direction::Loss => claim.delivery.gap,
+            Direction::Repeat => claim.delivery.duplicates,
+        }
+    }
+
+    fn allows_wrong_values(&self) -> bool {
+        !matches!(self.answer, Answer::Claim(claim) if claim.value == Value::Same)
+    }
+
+    fn reaches(&self, operator: OperatorId) -> bool {
+        !matches!(&self.scope, Scope::Sinks(behind) if !behind.contains(&operator))
+    }
+
+    fn has_key(&self, key: u32) -> bool {
+        !matches!(&self.scope, Scope::Keys(keys) if !keys.contains(&key))
+    }
+
+    /// When the last input was due that this excuse covers, ns. A join that has lost its state
+    /// misses matches for one more span.
+    fn last_miscounted_input(&self, case: &Comparison) -> Nanos {
+        match self.answer {
+            Answer::Claim(_) => {
+                self.outage.last_input(case.run).saturating_add(span_ns(&case.run.plan.systems))
+            }
+            Answer::NotCovered(_) => Nanos::MAX,
+        }
+    }
+}

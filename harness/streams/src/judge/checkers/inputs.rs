@@ -1,0 +1,78 @@
+//! Decides whether a run needs an [account of its inputs](crate::judge::account), and turns that
+//! account into the numbers and the guarantee of its record.
+
+use super::{Comparison, state};
+use crate::judge::account::{AccountScope, ExpectedInputs, InputAccount, Miscount, NoAccount};
+use crate::world::Ended;
+use aftermath_record::record::{Guarantee, InputCounts, ValueClass};
+
+/// The account of a run; `None` if the job has no aggregates, or if either run is incomplete.
+pub fn account<'a>(case: &'a Comparison) -> Option<&'a Result<InputAccount, NoAccount>> {
+    let facts = case.reference_facts;
+    let scope = facts.account_scope.as_ref()?;
+    let is_drained = [case.run, case.reference].iter().all(|run| run.ended == Ended::Drained);
+    if !is_drained || facts.spoilt_by_restarts || facts.lost_to_timeouts > 0 {
+        return None;
+    }
+    Some(case.account.get_or_init(|| {
+        let ledger = &case.ledger;
+        let differs = ledger.wrong().chain(ledger.lost()).next().is_some()
+            || (scope.judges_timed_outputs && !ledger.duplicates().is_empty())
+            || !state::check(case).is_empty();
+        if !differs {
+            return Ok(InputAccount::default());
+        }
+        let expected =
+            facts.expected_inputs.get_or_init(|| ExpectedInputs::of(case.reference, scope));
+        InputAccount::of(case.run, ledger, scope, expected.as_ref().map_err(|why| *why)?)
+    }))
+}
+
+/// The same comparison, but without what the reference run cannot predict behind operators that
+/// depend on time. Returns `None` if there are none, or if no account can stand in for the ledger.
+pub fn without_timed_outputs<'a>(case: &Comparison<'a>) -> Option<Comparison<'a>> {
+    let scope = case.reference_facts.account_scope.as_ref()?;
+    if !scope.judges_timed_outputs || account(case)?.is_err() {
+        return None;
+    }
+    let mut rest = Comparison::new(case.run, case.reference, case.reference_facts);
+    rest.ledger.ignore_outputs(&|output| scope.at_sink(output).has_timed_ids);
+    rest.ledger.ignore_values(&|output| scope.at_sink(output).depends_on_time);
+    rest.ignores_timed_outputs = true;
+    Some(rest)
+}
+
+/// The numbers of an account. `of_outputs` is what the ledger and the final states of `case` show.
+pub fn counts(
+    case: &Comparison,
+    scope: &AccountScope,
+    account: &InputAccount,
+    of_outputs: Guarantee,
+) -> InputCounts {
+    let miscounts = &account.miscounts;
+    let value = match of_outputs.value {
+        _ if account.unexplained == 0 => ValueClass::Same,
+        ValueClass::Same => ValueClass::Diverges,
+        wrong => wrong,
+    };
+    let explains_states = !miscounts.is_empty()
+        && account.unexplained == 0
+        && (miscounts.missing_in_standby.is_empty() || !miscounts.missing.is_empty())
+        && state::check_except(case, &|operator| scope.at(operator).is_compared()).is_empty();
+    InputCounts {
+        missing: Miscount::inputs_in(&miscounts.missing),
+        repeated: Miscount::inputs_in(&miscounts.repeated),
+        unexplained: account.unexplained,
+        is_partial: scope.is_partial() || !account.corrupt.is_empty(),
+        depends_on_time: case.ignores_timed_outputs,
+        guarantee: Some(Guarantee {
+            gap: of_outputs.gap || !miscounts.missing.is_empty(),
+            duplicates: of_outputs.duplicates
+                || account.has_copies
+                || !miscounts.repeated.is_empty(),
+            value,
+            state_same: of_outputs.state_same || explains_states,
+            ..of_outputs
+        }),
+    }
+}
