@@ -22,7 +22,7 @@ mod schedule;
 pub mod swarm;
 mod topology;
 pub mod windows;
-mod workload;
+pub(crate) mod workload;
 
 pub use limits::Limits;
 pub use link_faults::{Fate, LinkFault, LinkImpact, Transmission};

@@ -13,6 +13,7 @@ use aftermath_scenario::values::Span;
 use aftermath_systems::plan::{Input, Workload};
 use aftermath_systems::protocol::{Nanos, OperatorId, Payload};
 use std::collections::BTreeMap;
+use std::ops::RangeInclusive;
 
 /// The memory of an input while it is drawn, bytes.
 const DRAWN_BYTES: u64 = 100;
@@ -59,6 +60,25 @@ pub fn build(config: &RunConfig, seed: Seed) -> Workload {
     watermarks.until(end_at.saturating_sub(1), &mut add);
     workload.inputs.shrink_to_fit();
     workload
+}
+
+/// The number of inputs that are scheduled at these instants.
+pub(crate) fn inputs_within(workload: &Workload, instants: RangeInclusive<Nanos>) -> usize {
+    let inputs = &workload.inputs;
+    let spacing = (workload.end_at / inputs.len().max(1) as u64).max(1);
+    let before = |at: Nanos| {
+        // Most streams are even, so the instant gives the place to within a few inputs.
+        let guess = (at / spacing).min(inputs.len() as u64) as usize;
+        let start = guess.saturating_sub(3);
+        let near = &inputs[start..inputs.len().min(guess + 4)];
+        let found = near.partition_point(|input| input.scheduled < at);
+        if 0 < found && found < near.len() {
+            start + found
+        } else {
+            inputs.partition_point(|input| input.scheduled < at)
+        }
+    };
+    before(instants.end().saturating_add(1)).saturating_sub(before(*instants.start()))
 }
 
 struct Source {
@@ -162,6 +182,28 @@ impl Watermarks {
                 }
             }
             self.next += self.every;
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn inputs_are_counted_in_even_uneven_and_empty_streams() {
+        let even = Vec::from_iter((0..30).map(|nth| 1 + 3 * nth));
+        let uneven = Vec::from_iter((0..30).map(|nth| nth * nth / 10));
+        for instants in [even, uneven, vec![40; 30], Vec::new()] {
+            let input = |at: &Nanos| Input { scheduled: *at, payload: Payload::watermark() };
+            let inputs = instants.iter().map(input).collect();
+            let workload = Workload { inputs, end_at: 91, ..Workload::default() };
+            for from in 0..100 {
+                for until in 0..100 {
+                    let within = instants.iter().filter(|at| (from..=until).contains(*at));
+                    assert_eq!(inputs_within(&workload, from..=until), within.count());
+                }
+            }
         }
     }
 }

@@ -173,9 +173,7 @@ impl Machine {
         if !(is_longest || is_due) || !self.is_primary() {
             return;
         }
-        let inputs = &systems.workload.inputs;
-        let waiting = &inputs[inputs.partition_point(|input| input.scheduled < from)..];
-        let count = waiting.partition_point(|input| input.scheduled <= now);
+        let count = crate::plan::workload::inputs_within(&systems.workload, from..=now);
         self.log.input_waits.next_count_at = now + COUNT_EVERY;
         let stint = &mut self.log.input_waits.current;
         stint.longest_ns = stint.longest_ns.max(waited);
