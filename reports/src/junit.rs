@@ -202,6 +202,11 @@ fn properties(row: &Row) -> Vec<Property> {
             list.push(Property::new(quantity.name(), row[quantity].total.to_string()));
         }
     }
+    for quantity in [Quantity::InputsMissing, Quantity::InputsRepeated] {
+        if row[quantity].total > 0 {
+            list.push(Property::new(quantity.name(), row[quantity].total.to_string()));
+        }
+    }
     let pending = row[Quantity::Pending].total;
     list.extend((pending > 0).then(|| Property::new("pending", pending.to_string())));
     list.extend(row.rejected_share().map(|share| Property::new("inputs rejected", share)));

@@ -18,6 +18,7 @@ pub fn render(rows: &[Row]) -> String {
     let has_histories = rows.iter().any(|row| row.history.is_some());
     let has_systems = rows.iter().any(|row| row.system.is_some());
     let has_steps = rows.iter().any(|row| row.stepping.is_some());
+    let has_accounts = rows.iter().any(|row| row[Quantity::Unexplained].n > 0);
     let has_streams = !only_histories(rows);
     let has_applications = rows.iter().any(|row| row.application().is_some());
     let only_applications = rows.iter().all(|row| row.application().is_some());
@@ -39,6 +40,7 @@ pub fn render(rows: &[Row]) -> String {
     let lines = rows.iter().map(|row| {
         let mut fields = fields(row, &quantities, &causes, has_histories);
         fields.extend(system(row).into_iter().filter(|_| has_systems));
+        fields.extend(account(row).into_iter().filter(|_| has_accounts));
         fields.extend(stepping(row).into_iter().filter(|_| has_steps));
         fields.extend(output_names.iter().flat_map(|name| output(row, name)));
         fields
@@ -83,6 +85,7 @@ fn fields(
     put("claimed", text(&claimed(row)));
     // Scripts compare these two columns, so they keep the words that they were released with.
     let mut released = row.clone();
+    released.omit_account();
     if let Some(runs) = &mut released.history {
         runs.omit_duplicates_of_a_set();
     }
@@ -125,6 +128,18 @@ fn output(row: &Row, name: &str) -> Vec<(String, String)> {
         let mut put_known =
             |column: &str, value| put(column, if is_unknown { String::new() } else { value });
         numbers(&mut put_known, quantity, &spread);
+    }
+    list
+}
+
+/// The account of inputs. Its numbers are empty in a row that has none.
+fn account(row: &Row) -> Vec<(String, String)> {
+    let mut list = vec![("guarantee".to_owned(), text(&outcome(row)))];
+    for quantity in [Quantity::InputsMissing, Quantity::InputsRepeated, Quantity::Unexplained] {
+        let name = quantity.name().replace('.', "_");
+        let spread = &row[quantity];
+        list.push((format!("{name}_mean"), number(spread.mean())));
+        list.push((format!("{name}_max"), number((spread.n > 0).then_some(spread.max as f64))));
     }
     list
 }

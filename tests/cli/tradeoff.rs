@@ -9,7 +9,7 @@ use aftermath_harness::pick::{Fit, Ranking, Requirements};
 use aftermath_record::load::read_records;
 use aftermath_record::measure::{Extent, Measure};
 use aftermath_record::quantity::Quantity;
-use aftermath_record::record::{Record, Status, Time};
+use aftermath_record::record::{Record, Status, Time, ValueClass};
 use aftermath_record::summary::{Report, Row};
 use aftermath_runner::explore::campaign::{Campaign, Outcome};
 use serde_json::Value;
@@ -95,15 +95,17 @@ fn one_doubtful_run_rules_a_candidate_out() {
         |run| run.status = Status::Inconclusive,
         |run| run.status = Status::Broken,
         |run| run.status = Status::NotCovered,
-        |run| run.counts.wrong = 1,
-        |run| run.counts.lost = 1,
-        |run| run.counts.duplicates = 1,
+        |run| (run.counts.wrong, run.observed.value) = (1, ValueClass::Converges),
+        |run| (run.counts.lost, run.observed.gap) = (1, true),
+        |run| (run.counts.duplicates, run.observed.duplicates) = (1, true),
         |run| run.faults[0].met.clear(),
         |run| set_recovery(run, Time::MoreThanNs(1)),
         |run| set_recovery(run, Time::None),
     ];
     let pick = |requirements: &Requirements, change: fn(&mut Record)| {
         let mut records = FIRST.records.clone();
+        // Amnesia would be the pick for at most once, whatever the others do.
+        records.retain(|run| run.run.strategy != "amnesia");
         let cheapest = records.iter_mut().find(|run| run.run.strategy == "upstream-backup");
         change(cheapest.expect("it ran"));
         let mut ranking = rank(requirements, &records);
@@ -123,7 +125,7 @@ fn one_doubtful_run_rules_a_candidate_out() {
         [Claims::AtLeastOnce, Claims::AtMostOnce].map(|claims| requirements(claims, &[]));
     assert_eq!(pick(&at_least, duplicate), "upstream-backup");
     assert_eq!(pick(&at_least, lose), "passive-standby");
-    assert_eq!(pick(&at_most, lose), "upstream-backup", "amnesia has wrong values");
+    assert_eq!(pick(&at_most, lose), "upstream-backup");
     assert_eq!(pick(&at_most, duplicate), "passive-standby");
 }
 
@@ -197,6 +199,17 @@ fn the_least_network_is_that_of_the_whole_job_and_a_limit_is_that_of_one_hop() {
     let records = read_records(&scratch.path().join("out/records.jsonl")).expect("records");
     let report = Report::of(&records, &[]);
     assert_eq!(report.axes.quantities(&report.rows)[1], Quantity::OverheadBytesPerS);
+}
+
+#[test]
+fn a_job_that_forgets_inputs_is_picked_only_for_at_most_once_and_the_pick_says_so() {
+    let scratch = Scratch::new("forgetful");
+    let demand = |guarantee| {
+        pick(&scratch, &small(LOSS), &["--strategy", "amnesia", "--guarantee", guarantee])
+    };
+    let printed = demand("at-most-once").exits(0).unwrapped();
+    assert!(printed.contains(" inputs missing)") && !printed.contains("wrong"), "{printed}");
+    demand("at-least-once").exits(1);
 }
 
 #[test]
@@ -398,8 +411,8 @@ fn a_point_that_loses_data_lies_under_those_that_it_coincides_with() {
     aftermath_reports::write::write_report(scratch.path(), &report, |_| Ok(())).expect("a report");
     let figure = std::fs::read_to_string(scratch.at("tradeoff.svg")).expect("the figure");
     let plot = figure.split("What to pick").next().expect("the part above the table");
-    // The marker of amnesia is hollow, and that of passive standby is a filled square.
-    let lossy = plot.rfind("stroke=\"#D55E00\"").expect("the outline of a marker");
+    // The marker of amnesia is a red triangle, and that of passive standby is an orange square.
+    let lossy = plot.rfind("fill=\"#D55E00\"").expect("a filled marker");
     let sound = plot.rfind("fill=\"#E69F00\"").expect("a filled marker");
     assert!(lossy < sound, "{plot}");
 }

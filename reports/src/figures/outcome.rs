@@ -151,6 +151,7 @@ fn badges(scene: &mut Scene, (x, y): (i32, i32), row: &Row) -> i32 {
     for harm in row.harms() {
         let text = format!("{} {}", harm.number, harm.words);
         scene.text((x, bottom + 13), &text, SMALL, SOFT, Anchor::Start);
+        end = end.max(x + font::width(&text, SMALL) + 10);
         bottom += 15;
     }
     end

@@ -101,9 +101,9 @@ pub(crate) fn caught_up_wrong(row: &Row) -> Option<String> {
 
 /// The best, mean and worst value behind a cell; `None` if the cell has no mean.
 pub fn extent(row: &Row, quantity: Quantity) -> Option<Extent> {
-    let spread = &row[quantity];
+    let spread = row.reported(quantity);
     let has_mean = spread.n > 0 || !spread.is_incomplete();
-    let mut extent = Extent::of(row, quantity)?;
+    let mut extent = Extent::reported(row, quantity)?;
     if quantity == Quantity::Affected {
         // The mean of the share is that of the runs with an outage, so its range is too.
         extent.best = spread.min as f64;
@@ -132,8 +132,9 @@ pub fn cell(row: &Row, quantity: Quantity) -> String {
     if row.history.is_some() {
         return history_summary::cell(row, quantity);
     }
-    let spread = &row[quantity];
-    if row.is_unproven() && spread.total == 0 && spread.beyond == 0 {
+    let spread = row.reported(quantity);
+    let is_undercounted = row.is_undercounted(quantity);
+    if (row.is_unproven() || is_undercounted) && spread.total == 0 && spread.beyond == 0 {
         // A zero would read as a result.
         return "-".to_owned();
     }
@@ -151,6 +152,7 @@ pub fn cell(row: &Row, quantity: Quantity) -> String {
         _ => quantity.is_time() && spread.undisturbed > 0,
     };
     match spread.mean() {
+        Some(mean) if is_undercounted => format!("≥ {}", value(quantity, mean)),
         Some(mean) if spread.is_incomplete() && quantity != Quantity::Affected => {
             format!("{}*", value(quantity, mean))
         }
@@ -245,9 +247,12 @@ fn kept(verdict: Status, row: &Row) -> String {
 
 /// "exactly once".
 fn promised(row: &Row) -> String {
-    row.claimed
-        .as_ref()
-        .map_or_else(|| "nothing".to_owned(), |claimed| Outcome::promised(claimed).words())
+    let Some(claimed) = &row.claimed else { return "nothing".to_owned() };
+    let promised = Outcome::promised(claimed);
+    // A claim allows values to differ where inputs may be miscounted. If the account explains all
+    // of them, what held is the plain guarantee.
+    let plain = Outcome { wrong: false, ..promised };
+    if row.miscounts_inputs() && row.outcome() == plain { plain.words() } else { promised.words() }
 }
 
 /// The bytes of one cause as a percentage of all tuple bytes; "-" when nothing was sent at all,
@@ -301,7 +306,7 @@ pub fn notes(row: &Row) -> Vec<String> {
         ));
     }
     for quantity in [Quantity::Pending, Quantity::Unexpected, Quantity::Reordered] {
-        let total = row[quantity].total as u64;
+        let total = row.reported(quantity).total as u64;
         if total > 0 {
             notes.push(format!("{} {}", plural(total, "output"), quantity.name()));
         }

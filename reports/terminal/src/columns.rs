@@ -10,6 +10,8 @@ use aftermath_record::format::quantity::Quantity;
 use aftermath_record::summary::{Row, cost};
 
 const OF_OUTPUTS: &[Column] = &[
+    column(Quantity::InputsMissing, "inputs missing", Shown::IfAboveZero),
+    column(Quantity::InputsRepeated, "counted twice", Shown::IfAboveZero),
     column(Quantity::Lost, "lost", Shown::Always),
     column(Quantity::Duplicates, "duplicates", Shown::Always),
     column(Quantity::Wrong, "wrong", Shown::Always),
@@ -65,6 +67,8 @@ const fn column(quantity: Quantity, title: &'static str, shown: Shown) -> Column
 /// When a table has a column.
 enum Shown {
     Always,
+    /// The count is above zero in some run.
+    IfAboveZero,
     /// Some run has the number, or a lower bound of it.
     IfMeasured,
     /// The quantity is the [cost](cost::of) by which the rows are compared.
@@ -85,6 +89,7 @@ impl Column {
         let quantity = self.quantity;
         match self.shown {
             Shown::Always => true,
+            Shown::IfAboveZero => rows.iter().any(|row| row.reported(quantity).above_zero > 0),
             Shown::IfMeasured => rows.iter().any(|row| row[quantity].n + row[quantity].beyond > 0),
             Shown::IfCost => cost::of(rows).quantity == quantity,
             Shown::IfOverhead => operations::overhead(rows) == quantity,

@@ -125,14 +125,40 @@ fn exceptions(compared: &[&Row], all: &[Row]) -> String {
 /// "four of five strategies delivered every output"; `None` if several lines all differ.
 fn common_outcome(largest: &Group, overview: &Overview) -> Option<String> {
     let noun = noun(overview);
-    let subject = match (count_lines_like(largest, overview), overview.lines.len()) {
+    let alike = count_lines_like(largest, overview);
+    let subject = match (alike, overview.lines.len()) {
         (1, 1) => largest.lines[0].full_name(),
         (1, _) => return None,
         (2, 2) => format!("both {noun}"),
         (some, all) if some == all => format!("all {} {noun}", number(all)),
         (some, all) => format!("{} of {} {noun}", number(some), number(all)),
     };
-    Some(format!("{subject} {}", predicate(&overview.columns, &largest.outcomes)))
+    let of_inputs = of_inputs(largest).filter(|_| alike == largest.lines.len());
+    let predicate = of_inputs.unwrap_or_else(|| predicate(&overview.columns, &largest.outcomes));
+    Some(format!("{subject} {predicate}"))
+}
+
+/// "counted inputs twice", if the account of inputs gives every row of the group its outcome. Such
+/// a job need not have lost or duplicated any output.
+fn of_inputs(group: &Group) -> Option<String> {
+    let outcome = group.outcomes[0];
+    if outcome.wrong || group.outcomes.iter().any(|other| *other != outcome) {
+        return None;
+    }
+    let all_have = |quantity| {
+        let mut rows = group.lines.iter().flat_map(|line| &line.rows);
+        rows.all(|row| row.reported(quantity).above_zero > 0)
+    };
+    let lacks = all_have(Quantity::InputsMissing);
+    let repeats = all_have(Quantity::InputsRepeated);
+    let words = match outcome.delivery {
+        Delivery::AtMostOnce if lacks => "lost inputs",
+        Delivery::AtLeastOnce if repeats => "lost nothing but counted some inputs twice",
+        Delivery::Neither if lacks && repeats => "lost inputs and counted others twice",
+        Delivery::Neither if lacks => "lost inputs and duplicated outputs",
+        _ => return None,
+    };
+    Some(words.to_owned())
 }
 
 /// The lines by their outcomes. The largest group comes first, and of equally large groups the one
@@ -170,7 +196,8 @@ fn loses_outputs(row: &Row) -> bool {
 fn one_by_one(groups: &[Group]) -> String {
     let worst = groups.iter().rev().take(NAMED_MAX);
     let names: Vec<String> = worst.clone().map(|group| group.lines[0].full_name()).collect();
-    let predicates: Vec<String> = worst.map(|group| in_short(&group.outcomes)).collect();
+    let predicates: Vec<String> =
+        worst.map(|group| of_inputs(group).unwrap_or_else(|| in_short(&group.outcomes))).collect();
     if predicates.iter().all(|predicate| *predicate == predicates[0]) {
         return format!("{} {}", list(names), predicates[0]);
     }
@@ -181,16 +208,19 @@ fn one_by_one(groups: &[Group]) -> String {
 
 /// The sentence about the row with the most harm, if any row has some.
 fn worst_harm(overview: &Overview) -> Option<String> {
-    // Lost outputs weigh most, because nothing brings them back.
-    const HARMS: [Quantity; 5] = [
+    // Losses weigh most, because nothing brings them back.
+    const HARMS: [Quantity; 7] = [
+        Quantity::InputsMissing,
         Quantity::Lost,
         Quantity::Wrong,
         Quantity::Unexpected,
+        Quantity::InputsRepeated,
         Quantity::Duplicates,
         Quantity::Pending,
     ];
     let rows = overview.lines.iter().flat_map(|line| line.rows.iter().map(move |row| (line, row)));
-    let (line, row) = rows.max_by_key(|(_, row)| HARMS.map(|quantity| row[quantity].total))?;
+    let (line, row) =
+        rows.max_by_key(|(_, row)| HARMS.map(|quantity| row.reported(quantity).total))?;
     harm_sentence(line, row)
 }
 
@@ -295,6 +325,9 @@ pub fn verb(outcome: Outcome) -> String {
 fn harm_sentence(line: &Line, row: &Row) -> Option<String> {
     let harms = row.harms().into_iter().filter(|harm| !matches!(harm.class, "same" | "none"));
     let harms: Vec<_> = harms.map(|harm| format!("{} {}", harm.number, harm.words)).collect();
+    if row.miscounts_inputs() {
+        return Some(format!("{}: {}.", line.full_name(), list(harms)));
+    }
     let of = words::outputs(row[Quantity::Expected].mean().unwrap_or_default());
     (!harms.is_empty()).then(|| format!("{}: of {of}, {}.", line.full_name(), list(harms)))
 }

@@ -104,7 +104,10 @@ fn of_messages(timeline: &Timeline, messages: &Messages) -> Option<Event> {
             (format!("{number} output{s}"), format!("{arrive} as {duplicates}"))
         }
         Fate::Late => (format!("{number} new output{s}"), format!("{arrive} late")),
-        Fate::Wrong => (format!("{number} output{s}"), format!("{arrive} with a wrong value")),
+        Fate::Wrong => (
+            format!("{number} output{s}"),
+            format!("{arrive} with another value than without faults"),
+        ),
     };
     let at = messages.committed.unwrap_or_else(|| first_arrival(messages));
     Some(Event { at, subject, predicate })

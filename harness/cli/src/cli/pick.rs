@@ -18,6 +18,7 @@ use aftermath_record::measure::{Axes, Certainty, Extent, Measure, bare_share_war
 use aftermath_record::quantity::Quantity;
 use aftermath_record::record::Status;
 use aftermath_record::summary::{Report, Row, Stepping};
+use aftermath_record::words::inputs::miscounted;
 use aftermath_record::words::{plural, shown_case, time};
 use aftermath_reports::write;
 use aftermath_runner::explore::campaign::{Campaign, KEPT_MAX, Outcome};
@@ -304,7 +305,10 @@ fn shown(trial: &Trial, requirements: &Requirements) -> String {
     let numbers = requirements.quantities().into_iter().filter_map(|quantity| {
         Some(format!(", {} {}", title(quantity), Extent::of(&trial.row, quantity)?.worst_text()))
     });
-    trial.row.observed_words() + &numbers.collect::<String>()
+    let worst = |quantity| trial.row.reported(quantity).max as f64;
+    let inputs = miscounted(worst(Quantity::InputsMissing), worst(Quantity::InputsRepeated));
+    let inputs = inputs.map_or_else(String::new, |inputs| format!(" ({inputs})"));
+    trial.row.observed_words() + &inputs + &numbers.collect::<String>()
 }
 
 fn seed_range(seeds: &Range<u64>) -> String {

@@ -176,7 +176,7 @@ impl Requirements {
             }
             Ok(observed) => {
                 let mut forbidden = self.forbidden().iter().copied();
-                if forbidden.clone().any(|quantity| row[quantity].above_zero > 0) {
+                if forbidden.clone().any(|quantity| has_any(row, quantity)) {
                     miss.reasons.push(self.too_weak(observed.words()));
                 }
                 undecided = forbidden.find(|quantity| row[*quantity].n < row.runs).map(unmeasured);
@@ -266,6 +266,14 @@ impl Requirements {
             Some(Claims::ExactlyOnce) => &[Quantity::Lost, Quantity::Duplicates],
         }
     }
+}
+
+/// Whether a row has losses or duplicates. Inputs that are missing or count twice are such, even if
+/// every output arrives once.
+fn has_any(row: &Row, harm: Quantity) -> bool {
+    let has_account = row[Quantity::Unexplained].n > 0;
+    let is_shown = if harm == Quantity::Lost { row.shown.gap } else { row.shown.duplicates };
+    row.reported(harm).above_zero > 0 || (has_account && is_shown)
 }
 
 /// Whether a quantity is about what a fault costs, and not about the steady state.

@@ -48,9 +48,9 @@ impl Observed {
         let outcome = row.outcome();
         let is_wrong = outcome.wrong
             || outcome.delivery == Delivery::Neither
-            || row.observed.value != ValueClass::Same
-            || !row.observed.state_same
-            || !row.observed.settles;
+            || row.shown.value != ValueClass::Same
+            || !row.shown.state_same
+            || !row.shown.settles;
         let is_only_rescaled = row[Quantity::FaultsStruck].total + u128::from(row.unreached) == 0
             && row[Quantity::RunningAgain].above_zero == row.runs;
         if row.verdict() == Status::Broken {

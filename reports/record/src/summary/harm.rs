@@ -7,7 +7,19 @@ use crate::summary::row::Row;
 use crate::words::{self, amount, plural};
 use serde::Serialize;
 
-/// A number of outputs that were lost, duplicated or wrong.
+/// Each kind of harm with its words and its class.
+const KINDS: [(Quantity, &str, &str); 7] = [
+    (Quantity::InputsMissing, "missing", "fewer"),
+    (Quantity::InputsRepeated, "counted twice", "more"),
+    (Quantity::Lost, "lost", "fewer"),
+    (Quantity::Pending, "still pending", "more"),
+    (Quantity::Duplicates, "duplicated", "more"),
+    (Quantity::Wrong, "wrong", "wrong"),
+    (Quantity::Unexpected, "unexpected", "wrong"),
+];
+
+/// A number of inputs that are missing or count twice, or of outputs that were lost, duplicated or
+/// wrong.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize)]
 pub struct Harm {
     /// The mean over the runs that had any: "13,010".
@@ -21,16 +33,12 @@ impl Row {
     /// The numbers behind the outcome; none if everything arrived as without the fault. Of real
     /// processes also "0 of 20 runs broken (up to 14 % may still break)".
     pub fn harms(&self) -> Vec<Harm> {
-        let kinds = [
-            (Quantity::Lost, "lost", "fewer"),
-            (Quantity::Pending, "still pending", "more"),
-            (Quantity::Duplicates, "duplicates", "more"),
-            (Quantity::Wrong, "wrong", "wrong"),
-            (Quantity::Unexpected, "unexpected", "wrong"),
-        ];
-        let harm = |(quantity, words, class): (Quantity, &str, &'static str)| {
-            let (number, share) = self.mean_of_harmed(quantity)?;
-            let words = if words == "duplicates" && number == "1" { "duplicate" } else { words };
+        let harm = |(quantity, fate, class): (Quantity, &str, &'static str)| {
+            let (mut number, share) = self.mean_of_harmed(quantity)?;
+            let words = self.harm_words(quantity, fate, number == "1");
+            if self.is_undercounted(quantity) {
+                number.insert_str(0, "at least ");
+            }
             Some(Harm { number, words: format!("{words}{share}"), class })
         };
         let held = self.count(Status::Held);
@@ -46,7 +54,18 @@ impl Row {
             words: "of inputs rejected".to_owned(),
             class: "none",
         });
-        kinds.into_iter().filter_map(harm).chain(rejected).chain(kept).collect()
+        KINDS.into_iter().filter_map(harm).chain(rejected).chain(kept).collect()
+    }
+
+    /// The words after the number of a harm. They name outputs only beside a number of inputs.
+    fn harm_words(&self, quantity: Quantity, fate: &str, is_one: bool) -> String {
+        let s = if is_one { "" } else { "s" };
+        match quantity {
+            Quantity::InputsMissing | Quantity::InputsRepeated => format!("input{s} {fate}"),
+            _ if self.miscounts_inputs() => format!("output{s} {fate}"),
+            Quantity::Duplicates => format!("duplicate{s}"),
+            _ => fate.to_owned(),
+        }
     }
 
     /// The share of all inputs that were not accepted, if there are any: "34 %".
@@ -60,7 +79,7 @@ impl Row {
     /// The runs of a stepped fault stand for unequal times, so their number says nothing. Such a row
     /// has its mean over the whole cycle, and its largest number: "2.33" and ", up to 7".
     pub fn mean_of_harmed(&self, quantity: Quantity) -> Option<(String, String)> {
-        let spread = &self[quantity];
+        let spread = self.reported(quantity);
         if spread.above_zero == 0 {
             return None;
         }

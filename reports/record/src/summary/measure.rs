@@ -5,6 +5,7 @@ use crate::format::quantity::{Quantity, Unit};
 use crate::format::record::ValueClass;
 use crate::summary::cost;
 use crate::summary::row::Row;
+use crate::summary::spread::Spread;
 use crate::words::{amount, in_unit, percent, time};
 
 /// A short name for the quantity that runs with a reference run and runs with a history each have.
@@ -20,7 +21,7 @@ const fn short(name: &'static str, of_streams: Quantity, of_histories: Quantity)
 }
 
 /// From `overhead` on, the names are the headings of columns, with underscores for their spaces.
-pub const SHORT_NAMES: [ShortName; 13] = [
+pub const SHORT_NAMES: [ShortName; 15] = [
     short("recovery", Quantity::NormalAgain, Quantity::NormalAgain),
     short("downtime", Quantity::Stopped, Quantity::Stopped),
     short("network", Quantity::BytesPerHopPpm, Quantity::BytesPerWrite),
@@ -34,6 +35,8 @@ pub const SHORT_NAMES: [ShortName; 13] = [
     short("runs_again", Quantity::RunningAgain, Quantity::RunningAgain),
     short("peak_source_lag", Quantity::PeakSourceLag, Quantity::PeakSourceLag),
     short("machines", Quantity::Machines, Quantity::Machines),
+    short("inputs_missing", Quantity::InputsMissing, Quantity::InputsMissing),
+    short("counted_twice", Quantity::InputsRepeated, Quantity::InputsRepeated),
 ];
 
 /// A quantity, by its own name or by a short one.
@@ -143,7 +146,15 @@ impl Extent {
     /// has a downtime and a recovery time of zero. A lower bound of zero says nothing, and gives
     /// `None` too.
     pub fn of(row: &Row, quantity: Quantity) -> Option<Extent> {
-        let spread = &row[quantity];
+        Extent::of_spread(row, quantity, &row[quantity])
+    }
+
+    /// The range of a number [as results show it](Row::reported).
+    pub fn reported(row: &Row, quantity: Quantity) -> Option<Extent> {
+        Extent::of_spread(row, quantity, row.reported(quantity))
+    }
+
+    fn of_spread(row: &Row, quantity: Quantity, spread: &Spread) -> Option<Extent> {
         if row.is_of_service() && OF_STRATEGIES_ONLY.contains(&quantity) && spread.total == 0 {
             return None;
         }

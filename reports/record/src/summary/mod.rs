@@ -26,6 +26,7 @@
 //! This layer uses [`crate::words`] to name rows and to count equal findings. Sentences and cells
 //! about its sums belong in the crate `aftermath-terminal`.
 
+mod accounted;
 pub mod application_runs;
 mod conditions;
 pub mod cost;

@@ -8,6 +8,7 @@ use crate::format::record::{
     Traffic,
 };
 use crate::format::step::{Step, Stepping};
+use crate::summary::accounted::AccountedCounts;
 use crate::summary::application_runs::ApplicationRuns;
 use crate::summary::history_runs::HistoryRuns;
 use crate::summary::spread::Spread;
@@ -112,6 +113,7 @@ pub struct Row {
     pub traffic: BTreeMap<String, Traffic>,
     /// By [`Quantity`]: see [`Row::index`].
     numbers: [Spread; Quantity::ALL.len()],
+    accounted: AccountedCounts,
     worst_runs: WorstRuns,
 }
 
@@ -276,6 +278,30 @@ impl Row {
             .unless(self.is_unproven())
     }
 
+    /// A number as results show it. Unlike `row[quantity]`, it counts no output as lost or wrong
+    /// that the account of inputs explains.
+    pub fn reported(&self, quantity: Quantity) -> &Spread {
+        self.accounted.get(quantity).unwrap_or(&self[quantity])
+    }
+
+    /// Whether a [reported](Row::reported) number may be too low, because an account is partial.
+    pub fn is_undercounted(&self, quantity: Quantity) -> bool {
+        self.accounted.is_partial
+            && matches!(quantity, Quantity::InputsMissing | Quantity::InputsRepeated)
+    }
+
+    /// Makes the outcome and the observed guarantee those of the outputs alone.
+    pub fn omit_account(&mut self) {
+        self.shown = self.observed;
+        self.numbers[Quantity::Unexplained as usize] = Spread::default();
+    }
+
+    /// Whether inputs are missing or count twice in some run.
+    pub fn miscounts_inputs(&self) -> bool {
+        let of_inputs = [Quantity::InputsMissing, Quantity::InputsRepeated];
+        of_inputs.into_iter().any(|quantity| self.reported(quantity).above_zero > 0)
+    }
+
     /// Whether the runs together show no guarantee.
     pub fn is_unproven(&self) -> bool {
         self.in_doubt || (self.has_unproven && !self.has_proven)
@@ -408,6 +434,7 @@ impl Row {
             candidates: Vec::new(),
             traffic: BTreeMap::new(),
             numbers: [Spread::default(); Quantity::ALL.len()],
+            accounted: AccountedCounts::default(),
             worst_runs: WorstRuns::new(),
         }
     }
@@ -513,6 +540,7 @@ impl Row {
             self.numbers[*quantity as usize].add_reading(reading, weight_ppm);
             self.worst_runs.add(*quantity, reading, record, &replay);
         }
+        self.accounted.add(record);
         if self.candidates.len() < CANDIDATES_MAX {
             self.candidates.push(Candidate {
                 seed: record.run.seed,

@@ -257,7 +257,7 @@ impl Diagram<'_> {
                 Fate::Lost => (format!("{number} dropped"), RED),
                 Fate::Again => (format!("{number} duplicated"), OCHRE),
                 Fate::Late => (format!("{number} late, but new"), TEAL),
-                Fate::Wrong => (format!("{number} wrong"), VIOLET),
+                Fate::Wrong => (format!("{number} changed"), VIOLET),
             };
             let arrivals = || messages.drawn.iter().map(|(_, arrived)| *arrived);
             let (Some(first), Some(last)) = (arrivals().min(), arrivals().max()) else { continue };

@@ -121,8 +121,11 @@ fn frame(scene: &mut Scene, panel: &Panel, area: Rect) {
 /// Draws the curves and the markers, and tells the placer of them.
 fn marks(scene: &mut Scene, placer: &mut Placer, curves: &[Vec<Placed<'_>>]) {
     let mut all: Vec<&Placed<'_>> = curves.iter().flatten().collect();
-    // A point that the reader might pick is never hidden by one that is no choice.
-    all.sort_by_key(|placed| (placed.dot.point.is_eligible(), placed.dot.is_pick));
+    // A point that the reader might pick is never hidden by one that is no choice, or loses data.
+    all.sort_by_key(|placed| {
+        let point = placed.dot.point;
+        (point.is_eligible(), placed.dot.is_pick, !point.row.shown.gap)
+    });
     all.iter().for_each(|placed| placed.dot.draw_halo(scene, placed.at));
     let is_finite = |end: &Placed<'_>| !is_never(end.dot.point.x) && !is_never(end.dot.point.y);
     for pair in curves.iter().flat_map(|curve| curve.windows(2)) {

@@ -77,12 +77,15 @@ pub(super) fn of(point: &Point<'_>, usual: Option<&Observed>) -> Vec<Remark> {
 
 fn harms(row: &Row) -> Vec<&'static str> {
     let harms = [
+        (Quantity::InputsMissing, "loses data"),
         (Quantity::Lost, "loses data"),
+        (Quantity::InputsRepeated, "counts inputs twice"),
         (Quantity::Wrong, "wrong values"),
         (Quantity::Unexpected, "unexpected outputs"),
     ];
-    let occurred = harms.into_iter().filter(|(quantity, _)| row[*quantity].above_zero > 0);
+    let occurred = harms.into_iter().filter(|(quantity, _)| row.reported(*quantity).above_zero > 0);
     let mut harms: Vec<&str> = occurred.map(|(_, words)| words).collect();
+    harms.dedup();
     // A broken point has no guarantee that would name its duplicates.
     let is_broken_application = row.application().is_some() && row.verdict() == Status::Broken;
     if is_broken_application && row[Quantity::Duplicates].above_zero > 0 {

@@ -41,9 +41,12 @@ pub struct RunArgs {
 /// Below `aftermath run --help`.
 const AFTER_HELP: &str = "\
 Columns of the table:
+  inputs missing    inputs that a count, sum or window should contain and does not
+  counted twice     inputs that a count, sum or window contains more than once
   lost              outputs of the reference run that never arrived
   duplicates        copies of outputs beyond the first
-  wrong             outputs whose value differs from the reference run
+  wrong             outputs whose value differs from the reference run, unless the inputs that they
+                    contain explain that
   downtime          the longest time an instance or key had outputs due and delivered none
   runs again        from the fault until the job processes input again; shown if a sink commits, or
                     if it is far from the downtime
@@ -55,6 +58,7 @@ Columns of the table:
   latency           from input to output while nothing fails; shown if a sink commits
   a / b             the mean and the worst run; shown for a stepped fault, or if they are far apart
   > x or *          some runs ended before the time was known; means are over the others
+Times and costs that do not fit the terminal are in the report.
 Simulated rows are sorted by network overhead: the first is the cheapest, not the best.
 A sign before a row says that it is broken (✕), inconclusive (?) or not covered (○).
 The guarantee below the table is that of the worst run. Lines that start with ! are caveats.

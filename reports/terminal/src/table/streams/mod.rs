@@ -162,7 +162,15 @@ fn guarantee(row: &Row, twin: Option<&Row>) -> String {
         let words = if cells::stays_wrong(row) { "values stay wrong" } else { "wrong values" };
         parts.push(words.to_owned());
     }
-    parts.join(", and ")
+    // The guarantee allows this, but a reader who expects right totals must know it.
+    let words = parts.join(", and ");
+    let has_any = |quantity| row.reported(quantity).above_zero > 0;
+    match (has_any(Quantity::InputsMissing), has_any(Quantity::InputsRepeated)) {
+        (true, true) => format!("{words}; results lack some inputs and count others twice"),
+        (true, false) => format!("{words}; results lack some inputs"),
+        (false, true) => format!("{words}; results count some inputs twice"),
+        (false, false) => words,
+    }
 }
 
 /// Each note once, after the names of the rows that have it.

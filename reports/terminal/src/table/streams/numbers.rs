@@ -1,7 +1,6 @@
 //! The columns of a stream job's table, and how they give way until the table fits the screen.
 //!
-//! There is always one table. The report has the columns that it leaves out, and a count that is
-//! above zero is never among those.
+//! The report has the columns that are left out. A count above zero is never among them.
 
 use crate::fields::{Field, Role, Table};
 use crate::grid::{Cell, DIM, wrap};
@@ -17,15 +16,17 @@ use aftermath_record::summary::{Report, Row};
 use aftermath_record::words::{list, title};
 use unicode_width::UnicodeWidthStr;
 
-/// The counts. The first [`USUAL_COUNTS`] have a column even if they are zero.
-const COUNTS: [(Quantity, &str); 5] = [
+const COUNTS: [(Quantity, &str); 7] = [
+    (Quantity::InputsMissing, "inputs\nmissing"),
+    (Quantity::InputsRepeated, "counted\ntwice"),
     (Quantity::Lost, "lost"),
     (Quantity::Duplicates, "duplicates"),
     (Quantity::Wrong, "wrong"),
     (Quantity::Unexpected, "unexpected"),
     (Quantity::Pending, "pending"),
 ];
-const USUAL_COUNTS: usize = 3;
+/// The counts that have a column even if they are zero.
+const USUAL_COUNTS: &[Quantity] = &[Quantity::Lost, Quantity::Duplicates, Quantity::Wrong];
 
 const TIMES: [(Quantity, &str); 3] = [
     (Quantity::Stopped, "downtime"),
@@ -65,26 +66,26 @@ enum Saving {
     ZeroCounts,
     MeansOfCounts,
     MeansOfTimes,
-    WrapNames,
+    /// Wraps the names at this width.
+    WrapNames(usize),
     Omit(Quantity),
 }
 
 /// The savings in the order in which they are made.
-const SAVINGS: [Saving; 10] = [
+const SAVINGS: [Saving; 11] = [
     Saving::ZeroCounts,
     Saving::MeansOfCounts,
     Saving::Omit(Quantity::Machines),
     Saving::Omit(Quantity::PeakSourceLag),
     Saving::Omit(Quantity::RunningAgain),
-    Saving::WrapNames,
+    // The name of every built-in strategy has at most this width.
+    Saving::WrapNames(21),
     Saving::MeansOfTimes,
     Saving::Omit(Quantity::OverheadBytesPerS),
     Saving::Omit(Quantity::BytesPerHopPpm),
     Saving::Omit(Quantity::LagMean),
+    Saving::WrapNames(13),
 ];
-
-/// The width at which names wrap, if they must. That of every built-in strategy fits.
-const WRAPPED_NAME: usize = 21;
 
 /// The shape of a table.
 struct Arrangement {
@@ -132,8 +133,13 @@ impl Sheet<'_> {
     fn needed_savings(&self) -> Vec<Saving> {
         let mut needed = SAVINGS.to_vec();
         if ThreeGuarantees::of(self.rows).is_some() {
-            // The comparison above the table has the latency, so that last saving is made first.
-            needed.rotate_right(1);
+            // The comparison above the table has the latency, so it is the first to go.
+            needed.sort_by_key(|saving| !matches!(saving, Saving::Omit(Quantity::LagMean)));
+        }
+        if !self.fits(&self.arrange(&needed)) {
+            // The grid has to put each name above its numbers, where it has room.
+            needed.retain(|saving| !matches!(saving, Saving::WrapNames(_)));
+            return needed;
         }
         for nth in (0..SAVINGS.len()).rev() {
             let saving = needed.remove(nth);
@@ -151,10 +157,10 @@ impl Sheet<'_> {
         let mut omitted = Vec::new();
         for saving in savings {
             match *saving {
-                Saving::ZeroCounts => counts = self.counts(0),
+                Saving::ZeroCounts => counts = self.counts(&[]),
                 Saving::MeansOfCounts => counts = counts.iter().map(Column::without_mean).collect(),
                 Saving::MeansOfTimes => others = others.iter().map(Column::without_mean).collect(),
-                Saving::WrapNames => name_width = WRAPPED_NAME,
+                Saving::WrapNames(width) => name_width = width,
                 Saving::Omit(quantity) => {
                     if let Some(at) = others.iter().position(|column| column.quantity == quantity) {
                         others.remove(at);
@@ -166,11 +172,12 @@ impl Sheet<'_> {
         Arrangement { columns: [counts, others].concat(), name_width, omitted }
     }
 
-    /// The first `always` counts, and the others if a run has any.
-    fn counts(&self, always: usize) -> Vec<Column> {
+    /// The counts that are `always` shown, and the others if a run has any.
+    fn counts(&self, always: &[Quantity]) -> Vec<Column> {
         let mut columns = Vec::new();
-        for (nth, (quantity, title)) in COUNTS.into_iter().enumerate() {
-            if nth < always || self.rows.iter().any(|row| row[quantity].above_zero > 0) {
+        for (quantity, title) in COUNTS {
+            let occurs = self.rows.iter().any(|row| row.reported(quantity).above_zero > 0);
+            if occurs || always.contains(&quantity) {
                 columns.push(self.with_worst(quantity, title));
             }
         }

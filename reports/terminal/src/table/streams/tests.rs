@@ -2,7 +2,9 @@
 
 use super::*;
 use crate::sample;
-use aftermath_record::format::record::{Disruption, Record, Status, Time, Traffic, ValueClass};
+use aftermath_record::format::record::{
+    Disruption, Guarantee, InputCounts, Record, Status, Time, Traffic, ValueClass,
+};
 
 /// The results at 80 columns.
 fn text(records: &[Record]) -> String {
@@ -276,4 +278,46 @@ fn cases_that_protect_different_operators_are_compared_by_bytes() {
         record
     });
     assert_has(&records, &["one 0 0 0 310 ms 400 ms 7 kB/s", "two 0 0 0 310 ms 400 ms 7 kB/s"]);
+}
+
+/// A run that differs from its reference run in many outputs, and has this account of its inputs.
+fn accounted(account: InputCounts) -> Record {
+    let mut record = crashed("c", "a", 0);
+    let value = if account.unexplained > 0 { ValueClass::Diverges } else { ValueClass::Same };
+    let shown = Guarantee {
+        gap: account.missing > 0,
+        duplicates: account.repeated > 0,
+        value,
+        ..record.observed
+    };
+    record.counts.wrong = 700;
+    record.observed.value = ValueClass::Diverges;
+    record.counts.inputs = Some(InputCounts { guarantee: Some(shown), ..account });
+    record
+}
+
+#[test]
+fn only_values_that_the_inputs_do_not_explain_are_wrong() {
+    let account = InputCounts { missing: 500, repeated: 3, ..InputCounts::default() };
+    let records = [accounted(account)];
+    assert_has(&records, &["a 500 3 0 0 0 310 ms 400 ms 0 %"]);
+    assert_eq!(
+        headline::sentences(&Report::of(&records, &[]).rows),
+        [
+            "With a crashed process, a lost inputs and counted others twice.",
+            "a: 500 inputs missing and 3 inputs counted twice."
+        ]
+    );
+    let partial = InputCounts { unexplained: 9, is_partial: true, ..account };
+    assert_has(&[accounted(partial)], &["a ≥ 500 ≥ 3 0 0 9 310 ms never 0 %"]);
+}
+
+#[test]
+fn windows_that_moved_in_time_are_not_lost() {
+    let mut record = accounted(InputCounts { depends_on_time: true, ..InputCounts::default() });
+    record.counts.lost = 238;
+    record.counts.unexpected = 40;
+    let records = [record];
+    assert_has(&records, &["a 0 0 0 310 ms 400 ms 0 %", "Exactly once."]);
+    assert!(!text(&records).contains("unexpected"));
 }
