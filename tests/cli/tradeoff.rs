@@ -10,6 +10,7 @@ use aftermath_record::load::read_records;
 use aftermath_record::measure::{Extent, Measure};
 use aftermath_record::quantity::Quantity;
 use aftermath_record::record::{Record, Status, Time, ValueClass};
+use aftermath_record::summary::guarantees::ThreeGuarantees;
 use aftermath_record::summary::{Report, Row};
 use aftermath_runner::explore::campaign::{Campaign, Outcome};
 use serde_json::Value;
@@ -287,7 +288,7 @@ fn the_scenario_has_the_shapes_of_the_theory_and_the_results_of_the_manual() {
     assert!(records.iter().all(|record| record.status == Status::Held));
     let rows = Report::of(&records, &[]).rows;
     let curve = |strategy: &str, quantity: Quantity| -> Vec<f64> {
-        let own = rows.iter().filter(|row| row.strategy == strategy);
+        let own = rows.iter().filter(|row| row.strategy == strategy && !row.case.ends_with("sink"));
         own.map(|row| quantity.unit().shown(row[quantity].mean().expect("measured"))).collect()
     };
     let time = Quantity::NormalAgain;
@@ -310,9 +311,13 @@ fn the_scenario_has_the_shapes_of_the_theory_and_the_results_of_the_manual() {
     let active = curve("active-standby", time);
     assert!(active.iter().all(|time| (time - active[0]).abs() < 5.0), "{active:?}");
     assert_eq!(curve("amnesia", percent), [0.0]);
-    // The manual shows the figure of `run`, which has other axes than that of `pick`.
-    aftermath(&["report", &scratch.at("out/records.jsonl"), "--out", &scratch.at("run")]).exits(0);
-    let drawn = std::fs::read_to_string(scratch.at("run/tradeoff.svg")).expect("the figure");
+    // On average an output waits for half an interval of 1 s, and then for two saves of 100 ms.
+    let compared = ThreeGuarantees::of(&rows).expect("the scenario has all three");
+    let latency = |row: &Row| row[Quantity::LagMean].mean().expect("measured") / 1e6;
+    let wait =
+        latency(compared.transactional.expect("it commits")) - latency(compared.at_least_once);
+    assert!((690.0..720.0).contains(&wait), "{wait} ms");
+    let drawn = std::fs::read_to_string(scratch.at("out/tradeoff.svg")).expect("the figure");
     committed(FIGURE, &drawn);
 }
 

@@ -269,27 +269,6 @@ fn shell(checkout: &support::Scratch, script: &str) -> std::process::Command {
     shell
 }
 
-/// The table that the README opens with, from the one that the main example prints.
-#[cfg(unix)]
-fn first_table(printed: &str) -> String {
-    let heading = printed.lines().position(|line| line.ends_with("recovery  overhead"));
-    let heading = heading.unwrap_or_else(|| panic!("the columns have changed:\n{printed}"));
-    let lines = printed.lines().skip(heading).take_while(|line| !line.is_empty());
-    let mut table = String::new();
-    for line in lines {
-        let cells: Vec<&str> =
-            line.split("  ").map(str::trim).filter(|cell| !cell.is_empty()).collect();
-        let row = cells.join(" | ");
-        if table.is_empty() {
-            // The terminal has no heading above the names of the strategies.
-            table += &format!("| strategy | {row} |\n|---|{}\n", "--:|".repeat(cells.len()));
-        } else {
-            table += &format!("| {row} |\n");
-        }
-    }
-    table + "\n"
-}
-
 #[cfg(unix)]
 #[test]
 #[ignore = "gate"]
@@ -306,15 +285,18 @@ fn the_commands_of_the_readme_print_its_table() {
         ran.stdout
     };
     let printed = run(&scripts[0].text);
-    assert!(readme.contains(&first_table(&printed)), "README.md needs\n{}", first_table(&printed));
-    // The tutorial shows the whole output. It is checked here, so that the 200 runs are made once.
+    let summary = text_of(&checkout.at("aftermath-out/summary.md"));
+    let table = summary.split("\n\n").find(|part| part.starts_with("| guarantee |"));
+    let table = table.expect("the example compares the guarantees");
+    assert!(readme.contains(table), "README.md needs\n{table}");
+    // The tutorial shows the whole output. It is checked here, so that the 220 runs are made once.
     let shown = format!("$ aftermath run flights.toml\n{printed}");
     assert!(tutorial.iter().any(|block| block.text == shown), "the tutorial needs\n{shown}");
-    for name in ["outcome", "tradeoff", "phases"] {
+    for name in ["guarantees", "outcome", "tradeoff", "phases"] {
         let drawn = text_of(&checkout.at(&format!("aftermath-out/{name}.svg")));
         support::bless::committed(&format!("reports/pictures/flights-{name}.svg"), &drawn);
     }
-    let figures = ["outcome", "tradeoff", "phases", "told-run"];
+    let figures = ["guarantees", "outcome", "tradeoff", "phases", "told-run"];
     let figures = figures.iter().flat_map(|name| [format!("{name}.svg"), format!("{name}.png")]);
     let others =
         "records.jsonl cases.jsonl stories.jsonl summary.csv summary.md junit.xml report.html";
@@ -325,7 +307,7 @@ fn the_commands_of_the_readme_print_its_table() {
     // `init` writes the same scenario, and `.ci/installed` runs all of its seeds.
     let printed = run(&format!("{} --seeds 1..2", scripts[1].text.trim_end()));
     assert!(
-        printed.contains("flights: 10 runs"),
+        printed.contains("flights: 11 runs"),
         "README.md:{} prints\n{printed}",
         scripts[1].line
     );

@@ -14,7 +14,7 @@ use std::cmp::Reverse;
 /// The most lines that a headline names, if each has an outcome of its own.
 const NAMED_MAX: usize = 3;
 /// An outcome that this share of the lines have does not tell them apart.
-const NEARLY_ALL: f64 = 0.9;
+const NEARLY_ALL: f64 = 0.85;
 
 /// The lines of an overview that have the same outcome in each column.
 struct Group<'a> {

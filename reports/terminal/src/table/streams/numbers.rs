@@ -135,13 +135,16 @@ impl Sheet<'_> {
         if ThreeGuarantees::of(self.rows).is_some() {
             // The comparison above the table has the latency, so it is the first to go.
             needed.sort_by_key(|saving| !matches!(saving, Saving::Omit(Quantity::LagMean)));
+            // Such a scenario weighs the recovery time against the overhead, not the downtime.
+            let means = needed.iter().position(|saving| matches!(saving, Saving::MeansOfTimes));
+            needed.insert(means.map_or(0, |at| at + 1), Saving::Omit(Quantity::Stopped));
         }
         if !self.fits(&self.arrange(&needed)) {
             // The grid has to put each name above its numbers, where it has room.
             needed.retain(|saving| !matches!(saving, Saving::WrapNames(_)));
             return needed;
         }
-        for nth in (0..SAVINGS.len()).rev() {
+        for nth in (0..needed.len()).rev() {
             let saving = needed.remove(nth);
             if !self.fits(&self.arrange(&needed)) {
                 needed.insert(nth, saving);
