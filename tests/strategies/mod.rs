@@ -20,6 +20,7 @@ mod golden;
 mod handshake;
 mod honest;
 mod hunt;
+mod inputs;
 mod judge;
 mod large;
 mod ledger;

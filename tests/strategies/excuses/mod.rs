@@ -5,9 +5,9 @@
 //! what the excuse covers. A comment of the scenario says how: `# Tampering: drop 300ms k1` drops
 //! the first output of sink `k1` whose input was due at 300 ms or later. The sink is optional.
 
-use crate::support::{
-    Scratch, aftermath, judge, judge_logs, parse, reference_of, root, run_one, text_of,
-};
+mod opaque;
+
+use crate::support::{Scratch, aftermath, judge, judge_logs, reference_of, root, run_one, text_of};
 use aftermath_record::record::{Claimed, Record, Status};
 use aftermath_runner::dataflow::judge::checkers::{
     Comparison, Excuse, ReferenceFacts, judge_without,
@@ -24,6 +24,15 @@ const RULES: &str = "harness/streams/src/judge/checkers/claims";
 
 fn path(excuse: Excuse) -> String {
     format!("{FOLDER}/{}.toml", excuse.name())
+}
+
+/// Reads a scenario whose windows of processing time keep no account of their inputs.
+fn parse(text: &str, path: &str) -> Scenario {
+    let text = text.replace("timeout-window", opaque::kind().name);
+    let registry = aftermath_core::Registry::built_in().with_operator(opaque::kind());
+    let file = root().join(path);
+    aftermath_scenario::parse(&text, path, file.parent().expect("it has a folder"), &registry)
+        .unwrap_or_else(|problems| panic!("{problems}\n{text}"))
 }
 
 /// One case of the scenario of an excuse, with its runs.
@@ -125,6 +134,20 @@ fn honest_code_needs_every_excuse_and_the_record_names_it() {
         let is_needed = record.status != Status::Broken && without == Status::Broken;
         (!is_named || !is_needed).then(|| format!("{without:?} without it; {}", summary(&record)))
     });
+}
+
+#[test]
+fn a_window_that_counts_its_inputs_needs_no_excuse_for_a_delay() {
+    for excuse in [
+        Excuse::DelayedByFailover,
+        Excuse::DelayedByFault,
+        Excuse::BackPressure,
+        Excuse::OutputBuffer,
+    ] {
+        let scenario = crate::support::load(&path(excuse));
+        let record = judge(&scenario, &scenario.cases[0], scenario.seeds.start);
+        assert_eq!(record.status, Status::Held, "{excuse:?}: {}", summary(&record));
+    }
 }
 
 #[test]

@@ -1,0 +1,58 @@
+//! The account of inputs: which are missing from the results, and which count twice.
+
+mod decoded;
+mod planted;
+
+use crate::support::{Scratch, aftermath, records_in};
+use aftermath_record::record::Record;
+
+/// Runs one case, and checks the exit code without a demand and under each of at most once, at least
+/// once and exactly once. Returns the record without a demand.
+fn run(file: &str, case: &str, code: i32, under_demands: [i32; 3]) -> Record {
+    let scratch = Scratch::new(&format!("inputs-{file}-{case}"));
+    let path = format!("tests/strategies/inputs/{file}.toml");
+    for (demand, code) in
+        ["at-most-once", "at-least-once", "exactly-once"].into_iter().zip(under_demands)
+    {
+        aftermath(&["replay", &path, "--case", case, "--seed", "0", "--guarantee", demand])
+            .exits(code);
+    }
+    aftermath(&["run", &path, "--case", case, "--out", &scratch.at("out")]).exits(code);
+    records_in(&scratch.at("out")).remove(0)
+}
+
+fn missing_and_repeated(record: &Record) -> (u64, u64) {
+    let inputs = record.counts.inputs.expect("the job has aggregates");
+    (inputs.missing, inputs.repeated)
+}
+
+#[test]
+fn three_repeats_do_not_excuse_five_hundred_forgotten_inputs() {
+    let record = run("at-least-once", "forgets", 1, [1, 1, 1]);
+    assert_eq!(missing_and_repeated(&record), (500, 3));
+    let happened = aftermath_record::words::happened(&record);
+    assert!(happened.starts_with("500 inputs missing, 3 counted twice"), "{happened}");
+}
+
+#[test]
+fn inputs_that_count_twice_are_at_least_once() {
+    assert_eq!(missing_and_repeated(&run("at-least-once", "correct", 0, [1, 0, 1])), (0, 3));
+}
+
+#[test]
+fn amnesia_is_at_most_once_and_recovers() {
+    let record = run("at-least-once", "amnesia", 0, [0, 1, 1]);
+    assert_eq!(missing_and_repeated(&record), (3_000 - 1_195, 0));
+    assert!(record.recovery_time().ns().is_some());
+}
+
+#[test]
+fn committed_windows_of_processing_time_are_exactly_once() {
+    assert_eq!(missing_and_repeated(&run("processing-time", "correct", 0, [0, 0, 0])), (0, 0));
+}
+
+#[test]
+fn a_transaction_that_survives_its_rollback_counts_twice() {
+    let record = run("processing-time", "counts-twice", 1, [1, 1, 1]);
+    assert_eq!(missing_and_repeated(&record), (0, 200));
+}

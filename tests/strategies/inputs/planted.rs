@@ -1,0 +1,66 @@
+//! A harmless redelivery hides no planted bug that loses state.
+
+use crate::support::{campaign, parse, plan, text_of};
+use aftermath_record::record::{Record, Status};
+use aftermath_systems::planted_bugs::ALL;
+use toml::{Table, Value};
+
+/// The scenario without deduplication, and with early redeliveries to its first operator with state.
+fn with_redelivery(text: &str, path: &str) -> Table {
+    let plan = plan(&parse(text, path).cases[0].config, 0, 0);
+    let systems = &plan.systems;
+    let mut ends =
+        systems.edges.iter().map(|it| (systems.operator(it.from), systems.operator(it.to)));
+    let found = ends.find(|(_, to)| to.operator().is_some_and(|task| task.has_aggregates()));
+    let (from, to) = found.expect("the job has state");
+    let fault = format!(
+        "redelivery = {{ from = '{}', to = '{}', probability = '50%', within = '2ms' }}
+        at = '5ms'
+        for = '20ms'",
+        from.name, to.name
+    );
+    let mut scenario: Table = text.parse().unwrap();
+    let protection = scenario.entry("protection").or_insert(Table::new().into());
+    protection.as_table_mut().unwrap().insert("dedup".into(), "off".into());
+    let faults = scenario.entry("fault").or_insert(Value::Array(Vec::new()));
+    faults.as_array_mut().unwrap().push(fault.parse::<Table>().unwrap().into());
+    scenario
+}
+
+fn loses_inputs(record: &Record) -> bool {
+    record.status == Status::Broken && record.counts.inputs.is_some_and(|it| it.missing > 0)
+}
+
+#[test]
+#[ignore = "gate"]
+fn every_bug_that_loses_state_is_found_beside_a_redelivery() {
+    let mut tried = Vec::new();
+    let mut problems = Vec::new();
+    for bug in ALL {
+        let path = format!("scenarios/planted/{}.toml", bug.name);
+        let text = text_of(&path);
+        let records = |text: &str| campaign(&parse(text, &path)).records;
+        if !records(&text).iter().any(loses_inputs) {
+            continue;
+        }
+        tried.push(bug.name);
+        let mut scenario = with_redelivery(&text, &path);
+        let buggy = records(&scenario.to_string());
+        if !buggy.iter().any(loses_inputs) {
+            let runs: Vec<_> =
+                buggy.iter().map(|it| (it.status, aftermath_record::words::happened(it))).collect();
+            problems.push(format!("{} is hidden: {runs:?}", bug.name));
+        }
+        scenario.remove("plant");
+        let honest = records(&scenario.to_string());
+        if let Some(broken) = honest.iter().find(|it| it.claim_status() == Status::Broken) {
+            problems.push(format!("{} breaks without its bug: {:?}", bug.name, broken.reasons));
+        }
+        if !honest.iter().any(|it| it.counts.inputs.is_some_and(|inputs| inputs.repeated > 0)) {
+            problems.push(format!("{} had no repeats beside it", bug.name));
+        }
+    }
+    println!("{} bugs lose state: {tried:?}", tried.len());
+    assert!(problems.is_empty(), "{}", problems.join("\n"));
+    assert!(tried.contains(&"delta-skipped") && tried.contains(&"keys-left-behind"), "{tried:?}");
+}
