@@ -13,7 +13,16 @@ impl Operator for Maximum {
         let Payload::Pair { key, value } = input.payload else { return };
         let largest = self.0.entry(key).or_insert(value);
         *largest = value.max(*largest);
+        out.added(Aggregate::total(key), input, |before| {
+            let before = before.and_then(Payload::value).unwrap_or(value);
+            Payload::Pair { key, value: value.max(before) }
+        });
         out.emit(input.semantic, Payload::Pair { key, value: *largest });
+        out.reported(Aggregate::total(key));
+    }
+
+    fn has_aggregates(&self) -> bool {
+        true
     }
 
     fn state(&mut self) -> Vec<&mut dyn StatePart> {
