@@ -27,12 +27,14 @@ pub(super) const PIPELINE: Pipeline = Pipeline {
 const ARRIVAL: OperatorKind =
     OperatorKind::new("arrival-checksum", "a running checksum in arrival order", |_| {
         Box::new(ArrivalUnion::default())
-    });
+    })
+    .keeping_every_tuple();
 
 const SORTED: OperatorKind =
     OperatorKind::new("sorted-checksum", "a running checksum in event-time order", |_| {
         Box::new(SortedUnion::default())
-    });
+    })
+    .keeping_every_tuple();
 
 fn build(options: &Options) -> Graph {
     let union = if options.choice("union") == "arrival" { ARRIVAL } else { SORTED };
