@@ -399,7 +399,10 @@ pub fn broke_claim(record: &Record) -> bool {
     let unkept = match &record.claimed {
         Claimed::Guarantee(claim) => {
             let memory_bounded = claim.memory_bounded.and(record.observed.memory_bounded);
-            worse(*claim, Guarantee { memory_bounded, ..record.judged_guarantee() }) != *claim
+            // A claim can allow an error in general, but not the one that this run has.
+            record.grounds().violations.iter().any(|violation| violation.property.is_some())
+                || worse(*claim, Guarantee { memory_bounded, ..record.judged_guarantee() })
+                    != *claim
         }
         Claimed::NotCovered(_) => false,
     };
