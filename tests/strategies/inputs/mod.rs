@@ -3,8 +3,8 @@
 mod decoded;
 mod planted;
 
-use crate::support::{Scratch, aftermath, records_in};
-use aftermath_record::record::Record;
+use crate::support::{Scratch, aftermath, case, judge, parse, records_in, text_of};
+use aftermath_record::record::{Record, Status};
 
 /// Runs one case, and checks the exit code without a demand and under each of at most once, at least
 /// once and exactly once. Returns the record without a demand.
@@ -32,6 +32,25 @@ fn three_repeats_do_not_excuse_five_hundred_forgotten_inputs() {
     assert_eq!(missing_and_repeated(&record), (500, 3));
     let happened = aftermath_record::words::happened(&record);
     assert!(happened.starts_with("500 inputs missing, 3 counted twice"), "{happened}");
+}
+
+#[test]
+fn a_loss_is_found_behind_a_filter_of_totals() {
+    let path = "tests/strategies/inputs/at-least-once.toml";
+    let text = text_of(path).replace("from = \"clicks\"", "from = \"small\"").replace(
+        "count = { kind",
+        "first = { kind = 'count', from = 'clicks' }
+        small = { kind = 'filter', from = 'first' }
+        count = { kind",
+    );
+    let scenario = parse(&text, path);
+    for (name, status, missing) in [("correct", Status::Held, 0), ("forgets", Status::Broken, 500)]
+    {
+        let record = judge(&scenario, case(&scenario, name, "passive-standby"), 0);
+        let counted = missing_and_repeated(&record);
+        assert_eq!((record.status, counted.0), (status, missing), "{name}");
+        assert!(counted.1 > 0, "{name}");
+    }
 }
 
 #[test]

@@ -1,11 +1,11 @@
 //! A harmless redelivery hides no planted bug that loses state.
 
-use crate::support::{campaign, parse, plan, text_of};
+use crate::support::{campaign, judge, parse, plan, text_of};
 use aftermath_record::record::{Record, Status};
 use aftermath_systems::planted_bugs::ALL;
 use toml::{Table, Value};
 
-/// The scenario without deduplication, and with early redeliveries to its first operator with state.
+/// The scenario with early redeliveries to its first operator with state.
 fn with_redelivery(text: &str, path: &str) -> Table {
     let plan = plan(&parse(text, path).cases[0].config, 0, 0);
     let systems = &plan.systems;
@@ -20,15 +20,29 @@ fn with_redelivery(text: &str, path: &str) -> Table {
         from.name, to.name
     );
     let mut scenario: Table = text.parse().unwrap();
-    let protection = scenario.entry("protection").or_insert(Table::new().into());
-    protection.as_table_mut().unwrap().insert("dedup".into(), "off".into());
     let faults = scenario.entry("fault").or_insert(Value::Array(Vec::new()));
     faults.as_array_mut().unwrap().push(fault.parse::<Table>().unwrap().into());
     scenario
 }
 
+fn without_deduplication(text: &str) -> String {
+    let mut scenario: Table = text.parse().unwrap();
+    let protection = scenario.entry("protection").or_insert(Table::new().into());
+    protection.as_table_mut().unwrap().insert("dedup".into(), "off".into());
+    scenario.to_string()
+}
+
 fn loses_inputs(record: &Record) -> bool {
     record.status == Status::Broken && record.counts.inputs.is_some_and(|it| it.missing > 0)
+}
+
+/// This bug needs no fault, so the reference run has it too.
+#[test]
+fn keys_that_a_rescaling_leaves_behind_are_found_beside_a_redelivery() {
+    let path = "scenarios/planted/keys-left-behind.toml";
+    let text = with_redelivery(&without_deduplication(&text_of(path)), path).to_string();
+    let scenario = parse(&text, path);
+    assert_eq!(judge(&scenario, &scenario.cases[0], 0).status, Status::Broken);
 }
 
 #[test]
@@ -44,7 +58,10 @@ fn every_bug_that_loses_state_is_found_beside_a_redelivery() {
             continue;
         }
         tried.push(bug.name);
-        let mut scenario = with_redelivery(&text, &path);
+        // Some bugs lose inputs only because deduplication drops what they have reordered.
+        let unprotected = without_deduplication(&text);
+        let counts_copies = records(&unprotected).iter().any(loses_inputs);
+        let mut scenario = with_redelivery(if counts_copies { &unprotected } else { &text }, &path);
         let buggy = records(&scenario.to_string());
         if !buggy.iter().any(loses_inputs) {
             let runs: Vec<_> =
@@ -56,11 +73,13 @@ fn every_bug_that_loses_state_is_found_beside_a_redelivery() {
         if let Some(broken) = honest.iter().find(|it| it.claim_status() == Status::Broken) {
             problems.push(format!("{} breaks without its bug: {:?}", bug.name, broken.reasons));
         }
-        if !honest.iter().any(|it| it.counts.inputs.is_some_and(|inputs| inputs.repeated > 0)) {
+        if counts_copies
+            && !honest.iter().any(|it| it.counts.inputs.is_some_and(|inputs| inputs.repeated > 0))
+        {
             problems.push(format!("{} had no repeats beside it", bug.name));
         }
     }
     println!("{} bugs lose state: {tried:?}", tried.len());
     assert!(problems.is_empty(), "{}", problems.join("\n"));
-    assert!(tried.contains(&"delta-skipped") && tried.contains(&"keys-left-behind"), "{tried:?}");
+    assert!(tried.contains(&"delta-skipped") && tried.contains(&"no-state-copy"), "{tried:?}");
 }

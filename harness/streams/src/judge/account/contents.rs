@@ -24,8 +24,9 @@ use std::collections::{BTreeMap, BTreeSet};
 /// Identifies an aggregate in every run of a job.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct AggregateId {
-    pub aggregate: Aggregate,
+    /// The first field, so that aggregates upstream sort first.
     pub operator: OperatorId,
+    pub aggregate: Aggregate,
     /// The index of the instance; 0 for a rescaled operator, whose keys move.
     instance: u16,
     /// For windows, the sink that adds them up and the semantic kind that they have there.
@@ -107,7 +108,7 @@ impl<'a> Contents<'a> {
         Ok(contents)
     }
 
-    fn plan(&self) -> &'a Plan {
+    pub fn plan(&self) -> &'a Plan {
         &self.rerun.log.plan.systems
     }
 

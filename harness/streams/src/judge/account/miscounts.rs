@@ -7,6 +7,7 @@
 //! | a sliding total | no total has it, or the first result for a later input in its span lacks it | any total has it twice |
 
 use super::contents::{AggregateId, Contents, CountedInput, ExpectedInputs, Results};
+use crate::plan::reach::leads_to;
 use aftermath_systems::protocol::{Nanos, OperatorId, SemanticId};
 use aftermath_systems::provenance::AdditionId;
 use std::collections::{BTreeMap, BTreeSet};
@@ -60,6 +61,10 @@ pub struct Miscounts {
     /// Whether an aggregate has an input that it does not have in the reference run, or has it with
     /// another value.
     pub has_strangers: bool,
+    /// The operators with missing or repeated inputs, or with corrupt results.
+    pub(super) miscounting: BTreeSet<OperatorId>,
+    /// The operators that were left out, because a filter has chosen their inputs by wrong values.
+    pub(super) skipped: BTreeSet<OperatorId>,
 }
 
 impl Miscounts {
@@ -69,15 +74,28 @@ impl Miscounts {
         let nothing = Results::default();
         for (id, inputs) in &expected.0 {
             let results = contents.results.get(id).unwrap_or(&nothing);
-            if results.is_corrupt {
+            let is_upstream =
+                |it: &OperatorId| *it != id.operator && leads_to(contents.plan(), *it, id.operator);
+            if contents.scope.at(id.operator).reads_filtered
+                && all.miscounting.iter().any(is_upstream)
+            {
+                all.skipped.insert(id.operator);
                 continue;
             }
+            if results.is_corrupt {
+                all.miscounting.insert(id.operator);
+                continue;
+            }
+            let earlier_repeats = all.repeated.len();
             let missing = match contents.span(id.operator) {
                 Some(span) if !id.aggregate.is_window() => {
                     all.of_sliding_total(contents, id, inputs, results, span)
                 }
                 _ => all.of_sum(contents, id, inputs, results),
             };
+            if !missing.is_empty() || all.repeated.len() > earlier_repeats {
+                all.miscounting.insert(id.operator);
+            }
             all.missing.extend(missing.iter().map(|input| Miscount::new(id, input)));
             if contents.scope.at(id.operator).depends_on_time {
                 all.find_contradictions(contents, id, results);

@@ -23,6 +23,7 @@ pub use miscounts::{Miscount, Miscounts};
 pub use rerun::NoAccount;
 pub use scope::AccountScope;
 
+use crate::plan::reach::leads_to;
 use crate::world::run::RunLog;
 use aftermath_judge::ledger::Ledger;
 use aftermath_judge::outputs::Delivery;
@@ -44,6 +45,8 @@ pub struct InputAccount {
     pub corrupt: Vec<(OperatorId, SemanticId)>,
     /// Whether a sink whose ids depend on time has seen one id twice.
     pub has_copies: bool,
+    /// Whether values differ behind an aggregate whose inputs could not be compared.
+    pub has_uncompared: bool,
 }
 
 impl InputAccount {
@@ -67,6 +70,12 @@ impl InputAccount {
         let all = seen.deliveries.iter().chain(&seen.rewrites);
         let differing = ledger.wrong().filter(|output| !is_timed(output));
         let can_explain = !account.miscounts.is_empty() && !account.miscounts.has_strangers;
+        let behind = |operators: &BTreeSet<OperatorId>| -> Vec<bool> {
+            let all = (0..).map(OperatorId).take(systems.operators.len());
+            all.map(|to| operators.iter().any(|from| leads_to(systems, *from, to))).collect()
+        };
+        let is_behind_miscount = behind(&account.miscounts.miscounting);
+        let is_behind_skipped = behind(&account.miscounts.skipped);
         let mut unexplained = BTreeSet::new();
         for output in differing.chain(all.filter(is_timed)) {
             let reach = scope.at_sink(output);
@@ -79,7 +88,10 @@ impl InputAccount {
                 }
             } else if !reach.depends_on_time {
                 let has_aggregate = emission.is_some_and(|emission| emission.has_aggregate);
-                if !can_explain || !has_aggregate || reach.is_behind_uncompared {
+                let sink = scope::sink_of(systems, output).index();
+                let is_uncompared = reach.skips_an_aggregate() || is_behind_skipped[sink];
+                account.has_uncompared |= is_uncompared;
+                if !can_explain || !has_aggregate || !is_behind_miscount[sink] || is_uncompared {
                     unexplained.insert(output.semantic);
                 }
             }

@@ -19,12 +19,16 @@ pub enum NoAccount {
     RerunDiffers,
     StateIsHidden,
     WrongDeclaration,
+    Uncompared,
 }
 
 impl NoAccount {
     /// The cause and the remedy, as a sentence.
     pub fn reason(self) -> String {
         let why = match self {
+            NoAccount::Uncompared => {
+                "a filter or window has chosen them by wrong values; test the operators before and behind it separately"
+            }
             NoAccount::TooLarge => {
                 "their ids need too much memory; raise `memory_limit_mb`, or use fewer inputs"
             }

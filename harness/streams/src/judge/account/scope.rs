@@ -13,14 +13,17 @@ pub struct Reach {
     has_aggregate: bool,
     /// An operator with state that does not say which inputs its outputs contain.
     is_opaque: bool,
-    /// An operator that can drop a result for its value. Which tuples exist then depends on earlier
-    /// miscounts, in either direction.
+    /// An operator behind the last aggregate that can drop a result for its value. Which tuples
+    /// exist then depends on earlier miscounts, in either direction.
     pub is_filtered: bool,
+    /// An operator with aggregates behind such a filter. Its inputs are those of the reference run
+    /// only if nothing upstream has miscounted.
+    pub reads_filtered: bool,
     /// An operator with aggregates that makes its own ids, as a window does.
     has_window: bool,
-    /// An operator with aggregates behind such a filter or window. Its inputs cannot be compared
+    /// An operator with aggregates behind such a window. Its inputs cannot be compared
     /// with those of the reference run.
-    pub is_behind_uncompared: bool,
+    is_behind_uncompared: bool,
     /// An operator that depends on time or arrival order.
     pub depends_on_time: bool,
     /// Such an operator that makes its own ids.
@@ -38,11 +41,17 @@ impl Reach {
         self.is_covered() && !self.is_behind_uncompared
     }
 
+    /// Whether the inputs of an aggregate on the way here are never compared.
+    pub fn skips_an_aggregate(self) -> bool {
+        self.is_behind_uncompared || (self.has_window && self.is_filtered)
+    }
+
     fn join(self, other: Reach) -> Reach {
         Reach {
             has_aggregate: self.has_aggregate || other.has_aggregate,
             is_opaque: self.is_opaque || other.is_opaque,
             is_filtered: self.is_filtered || other.is_filtered,
+            reads_filtered: self.reads_filtered || other.reads_filtered,
             has_window: self.has_window || other.has_window,
             is_behind_uncompared: self.is_behind_uncompared || other.is_behind_uncompared,
             depends_on_time: self.depends_on_time || other.depends_on_time,
@@ -75,7 +84,8 @@ impl AccountScope {
             if let OperatorRole::Task(task) = &operator.role {
                 let keeps_every_tuple = plan.graph.operators[index].kind.keeps_every_tuple;
                 if task.has_aggregates() {
-                    reach.is_behind_uncompared |= reach.is_filtered || reach.has_window;
+                    reach.is_behind_uncompared |= reach.has_window;
+                    reach.reads_filtered |= std::mem::take(&mut reach.is_filtered);
                     reach.has_aggregate = true;
                     reach.has_window |= task.fans_out();
                 } else {
@@ -94,7 +104,8 @@ impl AccountScope {
         let timed = || by_operator.iter().filter(|reach| reach.depends_on_time);
         let judges_timed_outputs = timed().next().is_some()
             && !mixes_timed_tuples
-            && timed().all(|reach| reach.is_compared() && !reach.is_filtered);
+            && timed()
+                .all(|reach| reach.is_compared() && !reach.is_filtered && !reach.reads_filtered);
         if !judges_timed_outputs {
             for reach in by_operator.iter_mut().filter(|reach| reach.depends_on_time) {
                 *reach = Reach { is_opaque: true, ..Reach::default() };
@@ -117,9 +128,7 @@ impl AccountScope {
 
     /// Whether some state of the job is left out, so that more inputs may be miscounted.
     pub fn is_partial(&self) -> bool {
-        self.by_operator.iter().any(|reach| {
-            reach.is_opaque || reach.is_behind_uncompared || (reach.has_window && reach.is_filtered)
-        })
+        self.by_operator.iter().any(|reach| reach.is_opaque || reach.skips_an_aggregate())
     }
 }
 

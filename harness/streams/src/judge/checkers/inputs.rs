@@ -11,7 +11,12 @@ pub fn account<'a>(case: &'a Comparison) -> Option<&'a Result<InputAccount, NoAc
     let facts = case.reference_facts;
     let scope = facts.account_scope.as_ref()?;
     let is_drained = [case.run, case.reference].iter().all(|run| run.ended == Ended::Drained);
-    if !is_drained || facts.spoilt_by_restarts || facts.lost_to_timeouts > 0 {
+    // The expected inputs are those of the reference run, so that run must be right.
+    if !is_drained
+        || facts.wrong.is_some()
+        || facts.spoilt_by_restarts
+        || facts.lost_to_timeouts > 0
+    {
         return None;
     }
     Some(case.account.get_or_init(|| {
@@ -63,7 +68,7 @@ pub fn counts(
         missing: Miscount::inputs_in(&miscounts.missing),
         repeated: Miscount::inputs_in(&miscounts.repeated),
         unexplained: account.unexplained,
-        is_partial: scope.is_partial() || !account.corrupt.is_empty(),
+        is_partial: scope.is_partial() || account.has_uncompared || !account.corrupt.is_empty(),
         depends_on_time: case.ignores_timed_outputs,
         guarantee: Some(Guarantee {
             gap: of_outputs.gap || !miscounts.missing.is_empty(),

@@ -226,17 +226,20 @@ pub fn judge_without(whole: &Comparison, excuse: Option<Excuse>) -> RunVerdict {
     // A claim that allows wrong values does not allow them in both directions.
     let has_excused_values = (observed.value != ValueClass::Same || !observed.state_same)
         && !matches!(&claimed, Claimed::Guarantee(claim) if !broken_claims(claim, &observed).is_empty());
-    match account {
+    let no_account = match account {
         Some(Ok(account)) => {
             let found = claims::miscounted::check(case, &excuses, account, has_excused_values);
             unexplained.extend(found.findings);
             examples.extend(found.witnesses);
             applied.extend(found.applied);
+            account.has_uncompared.then_some(NoAccount::Uncompared)
         }
-        Some(Err(why)) if has_excused_values && !claims::miscounted::excuses_a_loss(&excuses) => {
-            evidence.undecided.push(why.reason());
-        }
-        _ => {}
+        Some(Err(why)) => Some(*why),
+        None => None,
+    };
+    let forbids_loss = matches!(&claimed, Claimed::Guarantee(claim) if !claim.gap);
+    if has_excused_values && forbids_loss && !claims::miscounted::excuses_a_loss(&excuses) {
+        evidence.undecided.extend(no_account.map(NoAccount::reason));
     }
     if let (Some(first), Some(at)) = (unexplained.first(), claims::late_timeout(case, &excuses)) {
         evidence.after_healing = AfterHealing::NotSeen(format!(
@@ -272,7 +275,6 @@ pub fn judge_without(whole: &Comparison, excuse: Option<Excuse>) -> RunVerdict {
         claimed,
         observed: recorded,
     };
-    let no_account = account.and_then(|account| account.as_ref().err().copied());
     let retained_unpaired = memory.unpaired_max;
     RunVerdict {
         findings,
