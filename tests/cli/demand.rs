@@ -43,8 +43,8 @@ fn each_guarantee_allows_only_its_own_error() {
     assert_eq!(verdicts(&format!("{TRANSACTIONS}{SLOW_STORE}")), [Held, Held, Broken, Broken]);
     let log = format!("[protection]\ndedup = 'off'\n[sink]\nreads = 'every-write'\n{LOSS}");
     assert_eq!(verdicts(&job("checkpoint-rollback", &log)), [Held, Broken, Held, Broken]);
-    // Its counts stay wrong, which no guarantee allows.
-    assert_eq!(verdicts(&job("amnesia", LOSS)), [Held, Broken, Broken, Broken]);
+    // Its counts lack inputs, which only at most once allows.
+    assert_eq!(verdicts(&job("amnesia", LOSS)), [Held, Held, Broken, Broken]);
 }
 
 #[test]

@@ -179,14 +179,13 @@ fn a_timeout_window_on_another_branch_excuses_no_loss() {
     let apart = BESIDE_A_WINDOW.replace("WINDOW_INPUT", "b");
     let shared =
         BESIDE_A_WINDOW.replace("WINDOW_INPUT", "a").replace("b = { kind = \"source\" }", "");
-    for (text, is_reached) in [(apart, false), (shared, true)] {
+    for text in [apart, shared] {
         let buggy = scenario(&text);
         let record = judge(&buggy, &buggy.cases[0], 0);
         assert_eq!(record.status, Status::Broken, "{:?}", record.reasons);
         let correct = scenario(&text.replace("plant = \"resend-one-too-late\"", ""));
         let record = judge(&correct, &correct.cases[0], 0);
-        let expected = if is_reached { Status::NotCovered } else { Status::Held };
-        assert_eq!(record.status, expected, "{:?}", record.reasons);
+        assert_eq!(record.status, Status::Held, "{:?}", record.reasons);
     }
 }
 

@@ -74,8 +74,8 @@ fn only_a_strategy_that_replays_asks_for_inputs_and_recomputes() {
         for shown in timeline.phases.iter().map(phases::name) {
             assert!(PHASES.iter().any(|(_, name)| shown.starts_with(name)), "no bar has {shown}");
         }
-        assert_eq!(timeline.stays_wrong, strategy == "amnesia");
-        assert_eq!(printed.contains("never recovered"), strategy == "amnesia", "{printed}");
+        assert!(!timeline.stays_wrong && !printed.contains("never recovered"), "{printed}");
+        assert_eq!(printed.contains("inputs missing"), strategy == "amnesia", "{printed}");
     }
 }
 

@@ -23,9 +23,26 @@ fn job(tuples: u64, rest: &str) -> String {
 
 const CHANGELOG: &str = "strategy.changelog = 'yes'\nprotection.dedup = 'off'";
 
+/// A job whose counts stay too high. They pass a filter, so the sums behind it are just wrong.
+fn job_with_wrong_sums() -> String {
+    job(600, CHANGELOG).replace(
+        "kind = 'sink', from = 'count' }",
+        "kind = 'sink', from = 'sum' }
+        pipeline.operators.small = { kind = 'filter', from = 'count' }
+        pipeline.operators.sum = { kind = 'sum', from = 'small' }",
+    )
+}
+
 #[test]
-fn a_job_whose_counts_stay_too_high_catches_up_and_never_recovers() {
+fn a_job_that_has_counted_inputs_twice_recovers() {
     let record = run("uncoordinated", &job(600, CHANGELOG), 0);
+    assert!(record.counts.inputs.is_some_and(|inputs| inputs.repeated > 0));
+    assert_ms(&record, Quantity::NormalAgain, 8_000..=12_000);
+}
+
+#[test]
+fn a_job_whose_sums_stay_wrong_catches_up_and_never_recovers() {
+    let record = run("uncoordinated", &job_with_wrong_sums(), 0);
     assert_ms(&record, Quantity::CaughtUp, 8_000..=12_000);
     assert!(matches!(Quantity::NormalAgain.read(&record), Some(Number::MoreThan(_))));
     assert_eq!(record.tuples_needed, None);
@@ -35,7 +52,7 @@ fn a_job_whose_counts_stay_too_high_catches_up_and_never_recovers() {
 fn a_budget_on_the_recovery_time_names_both_facts() {
     let scratch = Scratch::new("two-facts");
     let top = "seeds = '0..1'\nstrategies = ['uncoordinated']";
-    scratch.write("job.toml", format!("{top}\n{}", job(600, CHANGELOG)));
+    scratch.write("job.toml", format!("{top}\n{}", job_with_wrong_sums()));
     let file = scratch.at("job.toml");
     let baseline = scratch.at("baseline.toml");
     let out = scratch.at("out");

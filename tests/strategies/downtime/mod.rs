@@ -211,10 +211,10 @@ fn a_trivial_fault_hides_no_earlier_outage() {
 }
 
 #[test]
-fn values_that_stay_wrong_are_no_recovery() {
+fn a_job_that_has_forgotten_inputs_recovers() {
     let record = run("amnesia", &count("fault = [{ machine-loss.node = 'count', at = '3s' }]"), 0);
     assert_ms(&record, Quantity::Stopped, 200..=400);
-    assert!(matches!(Quantity::NormalAgain.read(&record), Some(Number::MoreThan(_))));
+    assert_ms(&record, Quantity::NormalAgain, 200..=400);
 }
 
 #[test]
