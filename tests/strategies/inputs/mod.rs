@@ -65,6 +65,25 @@ fn amnesia_is_at_most_once_and_recovers() {
     assert!(record.recovery_time().ns().is_some());
 }
 
+/// Version 0.1.5 wrote this baseline, in which amnesia never recovers.
+#[test]
+fn a_baseline_without_an_account_still_passes() {
+    let scratch = Scratch::new("inputs-baseline");
+    let scenario = "tests/strategies/inputs/at-least-once.toml";
+    let baseline = "tests/strategies/inputs/amnesia-baseline.toml";
+    aftermath(&[
+        "check",
+        scenario,
+        "--case",
+        "amnesia",
+        "--baseline",
+        baseline,
+        "--out",
+        &scratch.at("out"),
+    ])
+    .exits(0);
+}
+
 #[test]
 fn committed_windows_of_processing_time_are_exactly_once() {
     assert_eq!(missing_and_repeated(&run("processing-time", "correct", 0, [0, 0, 0])), (0, 0));

@@ -194,6 +194,10 @@ fn of_row(name: &CaseName, before: &Row, now: &Row, tolerances: &[Tolerance]) ->
         };
         let differ = both.iter().filter_map(|(run, old, new)| {
             let is_never = never_ends(quantity, before, *old) && never_ends(quantity, now, *new);
+            // Before inputs were counted, a job that had miscounted some never recovered. Its bound
+            // was the time until it had caught up, which is now its recovery time.
+            let had_no_account = never_ends(quantity, before, *old)
+                && is_new(Quantity::InputsMissing.name(), before);
             let machines = Machines::of((before, *old), (now, *new));
             let recovery = before.values.get(Quantity::NormalAgain.name()).map(|all| &all[*old]);
             let old = value(before, *old);
@@ -201,6 +205,9 @@ fn of_row(name: &CaseName, before: &Row, now: &Row, tolerances: &[Tolerance]) ->
             if is_untimed(quantity) {
                 let has_grown = has_grown(&old, &new, recovery);
                 return has_grown.then_some(Differ { run: *run, old, new, effect: Effect::Worse });
+            }
+            if had_no_account && is_the_bound_of(&old, &new) {
+                return None;
             }
             if !differs(&old, &new) || now.noise.hides(quantity, [&old, &new], machines) {
                 return None;
@@ -237,6 +244,12 @@ fn of_row(name: &CaseName, before: &Row, now: &Row, tolerances: &[Tolerance]) ->
         changes.push(Change::of_case(name, text, Effect::Note));
     }
     changes
+}
+
+/// Whether a new time is exactly the old lower bound. A run without late outputs has no time.
+fn is_the_bound_of(old: &Value, new: &Value) -> bool {
+    let Value::Number(Number::MoreThan(bound)) = *old else { return false };
+    *new == Value::Number(Number::Exactly(bound)) || (bound == 0 && *new == Value::Nothing)
 }
 
 fn differs(old: &Value, new: &Value) -> bool {
