@@ -47,6 +47,8 @@ pub struct Emission {
     semantic: SemanticId,
     payload: Payload,
     at: Nanos,
+    /// False if the replica kept the output to itself, as an active standby does.
+    is_sent: bool,
     earlier_in_bucket: Option<EmissionId>,
 }
 
@@ -83,6 +85,8 @@ pub struct Journal {
     /// By operator: whether it has aggregates, or comes behind one that has.
     pub(super) is_tracked: Vec<bool>,
     entries_max: usize,
+    /// The number of emissions before those of the current event.
+    of_earlier_events: usize,
 }
 
 impl Journal {
@@ -124,7 +128,7 @@ impl Journal {
     }
 
     /// The emission of a tuple that arrived on `stream` at the instant `at`. If the same tuple was
-    /// emitted several times by then, this is the last one.
+    /// emitted several times by then, this is the last one that was sent at once, or else the last.
     pub fn find(
         &self,
         stream: StreamId,
@@ -134,6 +138,7 @@ impl Journal {
     ) -> Option<EmissionId> {
         let producer = self.producer(stream)?;
         let mut next = self.buckets[self.bucket(semantic)];
+        let mut unsent = None;
         while let Some(id) = next {
             let emission = &self.emissions[id as usize];
             if emission.semantic == semantic
@@ -142,11 +147,23 @@ impl Journal {
                 && emission.at <= at
                 && emission.payload == *payload
             {
-                return Some(id);
+                if emission.is_sent {
+                    return Some(id);
+                }
+                unsent.get_or_insert(id);
             }
             next = emission.earlier_in_bucket;
         }
-        None
+        unsent
+    }
+
+    /// Notes whether the outputs of the current event were sent. Two replicas of a window of
+    /// processing time can compute the same count from different inputs.
+    pub(crate) fn end_event(&mut self, has_sent: bool) {
+        for emission in &mut self.emissions[self.of_earlier_events..] {
+            emission.is_sent = has_sent;
+        }
+        self.of_earlier_events = self.emissions.len();
     }
 
     /// Whether the outputs on this stream are noted.
@@ -237,6 +254,7 @@ impl Journal {
             semantic,
             payload: payload.clone(),
             at,
+            is_sent: false,
             earlier_in_bucket: None,
         });
         self.put_in_bucket(self.emissions.len() - 1);
