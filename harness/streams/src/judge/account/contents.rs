@@ -140,6 +140,20 @@ impl<'a> Contents<'a> {
         inputs
     }
 
+    /// For each sliding total, the newest addition of every result that was computed, in order.
+    pub fn computed_sliding_totals(&self) -> BTreeMap<AggregateId, Vec<AdditionId>> {
+        let mut computed: BTreeMap<_, Vec<_>> = BTreeMap::new();
+        for emission in &self.rerun.journal.emissions {
+            if let Content::Aggregate(aggregate, newest) = emission.content {
+                let id = self.id(emission.instance, aggregate);
+                if !aggregate.is_window() && self.span(id.operator).is_some() {
+                    computed.entry(id).or_default().push(newest);
+                }
+            }
+        }
+        computed
+    }
+
     /// For how long an input stays in a total, ns; `None` if it stays for ever.
     pub fn span(&self, operator: OperatorId) -> Option<Nanos> {
         let span = self.plan().operator(operator).operator()?.span();

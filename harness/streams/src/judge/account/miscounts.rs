@@ -71,6 +71,7 @@ impl Miscounts {
     pub(super) fn of(contents: &Contents, expected: &ExpectedInputs) -> Miscounts {
         let has_strangers = contents.results.keys().any(|id| !expected.0.contains_key(id));
         let mut all = Miscounts { has_strangers, ..Miscounts::default() };
+        let computed = contents.computed_sliding_totals();
         let nothing = Results::default();
         for (id, inputs) in &expected.0 {
             let results = contents.results.get(id).unwrap_or(&nothing);
@@ -89,7 +90,8 @@ impl Miscounts {
             let earlier_repeats = all.repeated.len();
             let missing = match contents.span(id.operator) {
                 Some(span) if !id.aggregate.is_window() => {
-                    all.of_sliding_total(contents, id, inputs, results, span)
+                    let computed = computed.get(id).map_or(&[][..], Vec::as_slice);
+                    all.of_sliding_total(contents, id, inputs, results, computed, span)
                 }
                 _ => all.of_sum(contents, id, inputs, results),
             };
@@ -180,29 +182,27 @@ impl Miscounts {
     /// Compares a total from which inputs leave after `span`, and returns the missing inputs.
     ///
     /// A replica that starts empty needs only the inputs of one span. While it reads them it repeats
-    /// results with too few inputs, but a reader has had the whole ones before.
+    /// results with too few inputs, but the whole ones were `computed` before.
     fn of_sliding_total(
         &mut self,
         contents: &Contents,
         id: &AggregateId,
         expected: &[CountedInput],
         results: &Results,
+        computed: &[AdditionId],
         span: Nanos,
     ) -> Vec<CountedInput> {
         let totals = || results.last.iter().chain(&results.branches).copied();
-        let mut counted = BTreeSet::new();
         let mut first_results = BTreeMap::new();
-        for addition in totals().flat_map(|newest| contents.additions(newest)) {
-            let input = contents.input(addition).id();
-            counted.insert(input);
-            if contents.is_shown[addition as usize] {
-                let first = first_results.entry(input).or_insert(addition);
-                *first = addition.min(*first);
-            }
+        let kept = totals().flat_map(|newest| contents.additions(newest));
+        for addition in computed.iter().copied().chain(kept) {
+            first_results.entry(contents.input(addition).id()).or_insert(addition);
         }
-        let is_first = |it: &AdditionId| first_results.get(&contents.input(*it).id()) == Some(it);
+        let is_first = |it: &AdditionId| {
+            contents.is_shown[*it as usize] && first_results[&contents.input(*it).id()] == *it
+        };
         let mut missing: Vec<_> =
-            expected.iter().filter(|it| !counted.contains(&it.id())).copied().collect();
+            expected.iter().filter(|it| !first_results.contains_key(&it.id())).copied().collect();
         for newest in totals() {
             let firsts = contents.additions(newest).into_iter().filter(is_first);
             let times: BTreeSet<Nanos> = firsts.map(|it| contents.addition(it).scheduled).collect();
