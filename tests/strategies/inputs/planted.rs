@@ -63,7 +63,10 @@ fn every_bug_that_loses_state_is_found_beside_a_redelivery() {
         let counts_copies = records(&unprotected).iter().any(loses_inputs);
         let mut scenario = with_redelivery(if counts_copies { &unprotected } else { &text }, &path);
         let buggy = records(&scenario.to_string());
-        if !buggy.iter().any(loses_inputs) {
+        // A run that the bug leaves stuck has no account, and shows its loss in the outputs.
+        let is_stuck =
+            |it: &Record| it.status == Status::Broken && !it.observed.settles && it.counts.lost > 0;
+        if !buggy.iter().any(|it| loses_inputs(it) || is_stuck(it)) {
             let runs: Vec<_> =
                 buggy.iter().map(|it| (it.status, aftermath_record::words::happened(it))).collect();
             problems.push(format!("{} is hidden: {runs:?}", bug.name));
