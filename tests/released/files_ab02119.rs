@@ -35,8 +35,8 @@ fn the_baseline_passes_even_after_a_part_of_it_is_blessed() {
     release.run(&format!("{CHECK} {BASELINE} --strategy active-standby --bless")).exits(0);
     let output =
         release.run(&format!("{CHECK} {BASELINE} --strategy amnesia")).exits(0).unwrapped();
-    let skipped =
-        "not compared until --bless: output.affected, output.caught_up, output.normal_again";
+    let skipped = "not compared until --bless: inputs.missing, inputs.repeated, inputs.unexplained, \
+         output.affected, output.caught_up, output.latency_rise, output.normal_again";
     assert!(output.contains(skipped), "{output}");
 }
 
