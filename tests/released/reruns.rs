@@ -120,6 +120,10 @@ fn assert_same_results(release: &Release, corrections: &Corrections, stored: &st
     let is_story = stored.ends_with("stories.jsonl");
     if is_story || may_change {
         let mut wanted = fields(&old);
+        // This flag is written only if it is set, and inputs that count twice no longer set it.
+        if stored == "records/demanded/stories.jsonl" {
+            wanted.remove("story.stays_wrong");
+        }
         // `runs` has a key for each status that occurred.
         if is_in(corrections.now_broken, stored) && wanted.remove("runs.held") {
             wanted.insert("runs.broken".into());
