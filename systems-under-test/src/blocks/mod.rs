@@ -10,6 +10,7 @@ mod out_edge;
 pub mod outbox;
 pub mod ports;
 pub mod task;
+mod tracked;
 
 pub use alignment::{Alignment, Step};
 pub use carried_replay::{CarriedReplay, QueuedInput};
@@ -18,3 +19,4 @@ pub use membership::{Change, Membership};
 pub use outbox::Outbox;
 pub use ports::Ports;
 pub use task::Task;
+pub use tracked::{empty_journal, is_pure};

@@ -2,9 +2,8 @@
 //! of an aggregate by one number: that of the newest [`Addition`], which links to the one before.
 
 use super::Aggregate;
-use crate::operator::mix;
-use crate::plan::Plan;
 use crate::protocol::{Field, InstanceId, Nanos, Payload, SemanticId, StreamId, Tuple};
+use aftermath_units::mix;
 
 /// An index into [`Journal::additions`].
 pub type AdditionId = u32;
@@ -65,7 +64,7 @@ pub enum Content {
 
 /// Where the tuples of a stream come from. Together with its id and value, this identifies a tuple.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(super) struct Producer {
+pub(crate) struct Producer {
     pub instance: InstanceId,
     /// The stream of the input whose id the output has; `None` if the operator makes its own ids.
     pub input_stream: Option<StreamId>,
@@ -83,7 +82,7 @@ pub struct Journal {
     /// By stream; `None` if the stream's operator is not tracked.
     producers: Vec<Option<Producer>>,
     /// By operator: whether it has aggregates, or comes behind one that has.
-    pub(super) is_tracked: Vec<bool>,
+    pub(crate) is_tracked: Vec<bool>,
     entries_max: usize,
     /// The number of emissions before those of the current event.
     of_earlier_events: usize,
@@ -91,29 +90,14 @@ pub struct Journal {
 
 impl Journal {
     /// An empty journal that takes no more notes once it has about `bytes_max` bytes of them.
-    pub fn new(plan: &Plan, bytes_max: u64) -> Journal {
-        let mut is_tracked = Vec::new();
-        for operator in &plan.operators {
-            let mut senders = operator.inputs.iter().map(|edge| plan.edge(*edge).from);
-            let is_behind = senders.any(|sender| is_tracked[sender.index()]);
-            let task = operator.operator();
-            is_tracked.push(task.is_some_and(|task| is_behind || task.has_aggregates()));
-        }
-        let mut producers = Vec::new();
-        for (instance, planned) in (0..).map(InstanceId).zip(&plan.instances) {
-            let task = plan.operator(planned.operator).operator();
-            let Some(task) = task.filter(|_| is_tracked[planned.operator.index()]) else {
-                continue;
-            };
-            for (input, output) in planned.streams.iter().chain(&planned.later_streams) {
-                let index = usize::from(output.0);
-                producers.resize(producers.len().max(index + 1), None);
-                let input_stream = (!task.fans_out()).then_some(*input);
-                producers[index] = Some(Producer { instance, input_stream });
-            }
-        }
+    pub(crate) fn new(
+        is_tracked: Vec<bool>,
+        producers: Vec<Option<Producer>>,
+        inputs: usize,
+        bytes_max: u64,
+    ) -> Journal {
         let entries_max = (bytes_max / size_of::<Emission>() as u64).min(u32::MAX.into()) as usize;
-        let buckets = vec![None; plan.workload.inputs.len().next_power_of_two()];
+        let buckets = vec![None; inputs.next_power_of_two()];
         Journal { buckets, producers, is_tracked, entries_max, ..Journal::default() }
     }
 
@@ -184,7 +168,7 @@ impl Journal {
     }
 
     /// The content of an output that is a function of one or two inputs.
-    pub(super) fn content_of(&self, inputs: &[&Tuple]) -> Content {
+    pub(crate) fn content_of(&self, inputs: &[&Tuple]) -> Content {
         let mut sources = [None; 2];
         for (index, input) in inputs.iter().enumerate() {
             sources[index] = self.source(input);
@@ -195,7 +179,7 @@ impl Journal {
         Content::Inputs(sources)
     }
 
-    pub(super) fn add(
+    pub(crate) fn add(
         &mut self,
         previous: Option<AdditionId>,
         input: &Tuple,
@@ -220,7 +204,7 @@ impl Journal {
         (self.additions.len() - 1) as AdditionId
     }
 
-    pub(super) fn emit(
+    pub(crate) fn emit(
         &mut self,
         producer: Producer,
         semantic: SemanticId,

@@ -9,14 +9,12 @@
 //! In all other runs nothing is noted, and snapshots are as they would be without this module.
 
 mod journal;
-mod tracked;
 mod tracker;
 
+pub(crate) use journal::Producer;
 pub use journal::{Addition, AdditionId, Content, Emission, EmissionId, Journal};
-pub(crate) use tracked::Tracked;
 pub(crate) use tracker::Tracker;
 
-use crate::operator::{Operator, OperatorClass, Span};
 use serde::{Deserialize, Serialize};
 
 /// Names a value that an operator computes from several inputs, such as the count of one key.
@@ -55,11 +53,4 @@ impl Aggregate {
     pub fn is_window(self) -> bool {
         self.is_window
     }
-}
-
-/// Whether each output of an operator is a function of the one input that it is handling.
-pub fn is_pure(operator: &dyn Operator) -> bool {
-    operator.span() == Span::Stateless
-        && operator.class() != OperatorClass::Arbitrary
-        && operator.fork().state().is_empty()
 }

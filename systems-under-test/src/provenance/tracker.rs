@@ -1,7 +1,6 @@
 //! The aggregates in the state of one replica, each with its newest addition in the journal.
 
 use super::{AdditionId, Aggregate, Content, Journal};
-use crate::operator::{Extent, State};
 use crate::protocol::{Bytes, Payload, Tuple, decode};
 use serde::{Deserialize, Serialize};
 use std::cell::RefCell;
@@ -11,14 +10,14 @@ use std::rc::Rc;
 /// Takes the notes of one replica.
 #[derive(Clone, Debug)]
 pub(crate) struct Tracker {
-    pub(super) journal: Rc<RefCell<Journal>>,
+    pub(crate) journal: Rc<RefCell<Journal>>,
     entries: BTreeMap<Aggregate, Entry>,
     /// The aggregates that have changed or closed since the last snapshot or delta.
     changed: Vec<Aggregate>,
     /// Whether all aggregates were closed at some time since the last snapshot or delta.
     was_emptied: bool,
     /// The content of the outputs of the current event, by their index in its list.
-    pub(super) contents: Vec<Option<Content>>,
+    pub(crate) contents: Vec<Option<Content>>,
 }
 
 #[derive(Clone, Copy, Debug, Default)]
@@ -33,11 +32,11 @@ struct TrackedState {
     replaces_all: bool,
     /// A closed window has no addition.
     entries: Vec<(Aggregate, Option<AdditionId>)>,
-    state: State,
+    state: Bytes,
 }
 
 impl Tracker {
-    pub(super) fn new(journal: Rc<RefCell<Journal>>) -> Tracker {
+    pub(crate) fn new(journal: Rc<RefCell<Journal>>) -> Tracker {
         let (entries, changed, contents) = Default::default();
         Tracker { journal, entries, changed, was_emptied: false, contents }
     }
@@ -91,31 +90,31 @@ impl Tracker {
         self.entries.get(&aggregate)?.newest
     }
 
-    pub(super) fn aggregates(&self) -> Vec<(Aggregate, AdditionId)> {
+    pub(crate) fn aggregates(&self) -> Vec<(Aggregate, AdditionId)> {
         let entries = self.entries.iter();
         entries.filter_map(|(aggregate, entry)| Some((*aggregate, entry.newest?))).collect()
     }
 
-    /// Adds the aggregates, or their changes, to a state. Its modelled size stays the same.
-    pub(super) fn attach(&mut self, state: State, extent: Extent) -> State {
+    /// Adds the aggregates, or their changes, to an encoded state.
+    pub(crate) fn attach(&mut self, state: Bytes, is_whole: bool) -> Bytes {
         let mut aggregates = std::mem::take(&mut self.changed);
         for aggregate in &aggregates {
             if let Some(entry) = self.entries.get_mut(aggregate) {
                 entry.is_changed = false;
             }
         }
-        let replaces_all = std::mem::take(&mut self.was_emptied) || extent == Extent::Whole;
+        let replaces_all = std::mem::take(&mut self.was_emptied) || is_whole;
         if replaces_all {
             aggregates = self.entries.keys().copied().collect();
         }
         let entries = aggregates.into_iter().map(|it| (it, self.newest(it))).collect();
         let tracked = TrackedState { replaces_all, entries, state };
-        State { bytes: Bytes::encode(&tracked), entries: tracked.state.entries }
+        Bytes::encode(&tracked)
     }
 
     /// Applies what [`Tracker::attach`] has added, and returns the operator's own state.
-    pub(super) fn detach(&mut self, state: &State) -> State {
-        let TrackedState { replaces_all, entries, state } = decode(&state.bytes);
+    pub(crate) fn detach(&mut self, state: &Bytes) -> Bytes {
+        let TrackedState { replaces_all, entries, state } = decode(state);
         if replaces_all {
             *self = Tracker::new(Rc::clone(&self.journal));
         }
@@ -130,8 +129,8 @@ impl Tracker {
     }
 
     /// As [`Tracker::detach`], but only adds the aggregates of the keys that `keep` accepts.
-    pub(super) fn detach_keys(&mut self, state: &State, keep: &dyn Fn(u32) -> bool) -> State {
-        let TrackedState { entries, state, .. } = decode(&state.bytes);
+    pub(crate) fn detach_keys(&mut self, state: &Bytes, keep: &dyn Fn(u32) -> bool) -> Bytes {
+        let TrackedState { entries, state, .. } = decode(state);
         for (aggregate, newest) in entries {
             if keep(aggregate.key()) {
                 self.entries.entry(aggregate).or_default().newest = newest;

@@ -4,6 +4,7 @@
 use crate::world::run::RunLog;
 use crate::world::{Ended, EventWorld};
 use aftermath_judge::outputs::Delivery;
+use aftermath_systems::blocks::empty_journal;
 use aftermath_systems::protocol::{NodeId, StreamId};
 use aftermath_systems::provenance::{
     AdditionId, Aggregate, Content, Emission, EmissionId, Journal,
@@ -57,7 +58,7 @@ pub(super) struct Rerun {
 impl Rerun {
     pub fn of(run: &RunLog) -> Result<Rerun, NoAccount> {
         let plan = &run.plan;
-        let journal = Journal::new(&plan.systems, plan.limits.results_bytes / 2);
+        let journal = empty_journal(&plan.systems, plan.limits.results_bytes / 2);
         let journal = Rc::new(RefCell::new(journal));
         plan.systems.journal.replace(Some(Rc::clone(&journal)));
         let mut world = EventWorld::new(plan, false);

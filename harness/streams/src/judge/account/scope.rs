@@ -1,10 +1,10 @@
 //! Which operators and sinks of a dataflow the account of inputs covers.
 
 use aftermath_judge::outputs::Delivery;
+use aftermath_systems::blocks::is_pure;
 use aftermath_systems::operator::OperatorClass;
 use aftermath_systems::plan::{OperatorRole, Plan};
 use aftermath_systems::protocol::{InstanceId, OperatorId};
-use aftermath_systems::provenance::is_pure;
 
 /// What the tuples that leave an operator have passed, that operator included.
 #[derive(Clone, Copy, Default)]

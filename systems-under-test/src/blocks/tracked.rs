@@ -1,11 +1,43 @@
 //! An operator with a [`Tracker`]. It is a wrapper, so that the notes go wherever a strategy copies,
 //! saves or restores the operator.
 
-use super::journal::Producer;
-use super::{AdditionId, Aggregate, Content, Tracker, is_pure};
 use crate::context::Cx;
 use crate::operator::{Extent, Operator, OperatorClass, Outputs, Span, State, StatePart};
+use crate::plan::Plan;
 use crate::protocol::{InstanceId, Nanos, Positions, StreamId, Tuple};
+use crate::provenance::{AdditionId, Aggregate, Content, Journal, Producer, Tracker};
+
+/// Whether each output of an operator is a function of the one input that it is handling.
+pub fn is_pure(operator: &dyn Operator) -> bool {
+    operator.span() == Span::Stateless
+        && operator.class() != OperatorClass::Arbitrary
+        && operator.fork().state().is_empty()
+}
+
+/// An empty journal for a run of this plan, which takes about `bytes_max` bytes of notes.
+pub fn empty_journal(plan: &Plan, bytes_max: u64) -> Journal {
+    let mut is_tracked = Vec::new();
+    for operator in &plan.operators {
+        let mut senders = operator.inputs.iter().map(|edge| plan.edge(*edge).from);
+        let is_behind = senders.any(|sender| is_tracked[sender.index()]);
+        let task = operator.operator();
+        is_tracked.push(task.is_some_and(|task| is_behind || task.has_aggregates()));
+    }
+    let mut producers = Vec::new();
+    for (instance, planned) in (0..).map(InstanceId).zip(&plan.instances) {
+        let task = plan.operator(planned.operator).operator();
+        let Some(task) = task.filter(|_| is_tracked[planned.operator.index()]) else {
+            continue;
+        };
+        for (input, output) in planned.streams.iter().chain(&planned.later_streams) {
+            let index = usize::from(output.0);
+            producers.resize(producers.len().max(index + 1), None);
+            let input_stream = (!task.fans_out()).then_some(*input);
+            producers[index] = Some(Producer { instance, input_stream });
+        }
+    }
+    Journal::new(is_tracked, producers, plan.workload.inputs.len(), bytes_max)
+}
 
 /// Behaves as the operator inside, and writes its outputs into the journal.
 pub(crate) struct Tracked {
@@ -105,27 +137,27 @@ impl Operator for Tracked {
 
     fn snapshot(&mut self) -> State {
         let state = self.inner.snapshot();
-        self.tracker().attach(state, Extent::Whole)
+        State { bytes: self.tracker().attach(state.bytes, true), ..state }
     }
 
     fn delta(&mut self) -> State {
         let delta = self.inner.delta();
-        let extent = self.extent_of_deltas;
-        self.tracker().attach(delta, extent)
+        let is_whole = self.extent_of_deltas == Extent::Whole;
+        State { bytes: self.tracker().attach(delta.bytes, is_whole), ..delta }
     }
 
     fn restore(&mut self, state: &State) {
-        let state = self.tracker().detach(state);
+        let state = State { bytes: self.tracker().detach(&state.bytes), ..*state };
         self.inner.restore(&state);
     }
 
     fn apply_delta(&mut self, delta: &State) {
-        let delta = self.tracker().detach(delta);
+        let delta = State { bytes: self.tracker().detach(&delta.bytes), ..*delta };
         self.inner.apply_delta(&delta);
     }
 
     fn add_keys(&mut self, state: &State, keep: &dyn Fn(u32) -> bool) {
-        let state = self.tracker().detach_keys(state, keep);
+        let state = State { bytes: self.tracker().detach_keys(&state.bytes, keep), ..*state };
         self.inner.add_keys(&state, keep);
     }
 
