@@ -6,6 +6,7 @@ use crate::format::application::Cost;
 use crate::format::conditions::{
     Checkpoints, Conditions, HeldBack, Loss, Overload, Reader, Restarts, TimeoutInReach,
 };
+use crate::format::counts::InputCounts;
 use crate::format::coverage::{Covered, RunCoverage};
 use crate::format::grounds::{Grounds, Property, Violation};
 use crate::format::history::{LeftOutFault, WhyLeftOut};
@@ -103,6 +104,12 @@ fn full() -> Vec<Record> {
     record.computer =
         Some(Computer { engine: String::new(), cores: 1, late_ns: 1, cpu_ns: 1, outputs_per_s: 1 });
     record.counts.outdated_ns = Some(1);
+    record.counts.inputs = Some(InputCounts {
+        is_partial: true,
+        depends_on_time: true,
+        guarantee: Some(record.observed),
+        ..InputCounts::default()
+    });
     record.faults[0].point = Some("took-over".into());
     let text = String::new;
     record.unreached.push(Unreached { kind: text(), node: text(), point: text() });
