@@ -44,7 +44,7 @@ use aftermath_systems::options::Options;
 use aftermath_systems::plan::{OperatorPlan, OperatorRole, Plan, Workload};
 use aftermath_systems::planted_nodes::plant_in_any_node;
 use aftermath_systems::protocol::{ChannelId, InstanceId, Nanos, NodeId, OperatorId};
-use aftermath_systems::strategies::{Strategy, amnesia};
+use aftermath_systems::strategies::{self, Strategy, amnesia};
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
@@ -53,6 +53,8 @@ pub struct RunPlan {
     pub systems: Plan,
     /// By operator; `None` for sinks, but a sink that commits has that of its writers.
     strategies: Vec<Option<Rc<dyn Strategy>>>,
+    /// Whether no operator has another strategy than amnesia.
+    pub(crate) has_only_amnesia: bool,
     /// By channel: see [`hops::protected`].
     protected_hops: Vec<bool>,
     /// Nothing between two machines is faster than this, ns; whole milliseconds.
@@ -184,6 +186,7 @@ impl RunPlan {
         let network = &config.cluster.network;
         let mut plan = RunPlan {
             strategies,
+            has_only_amnesia: has_only_amnesia(config),
             protected_hops: hops::protected(&systems),
             tick_ns: network.tick.ns(),
             latency_ns: topology::by_pair(&systems, network.latency.ns(), &network.latencies()),
@@ -401,6 +404,13 @@ impl RunPlan {
         });
         by.fold(self.storage.latency.ns(), Nanos::saturating_add)
     }
+}
+
+/// A user's strategy may have the same name, so the constructor is compared too.
+fn has_only_amnesia(config: &RunConfig) -> bool {
+    let ours = strategies::ALL.iter().find(|entry| entry.name == amnesia::ENTRY.name);
+    config.mixture.is_empty()
+        && ours.is_some_and(|ours| std::ptr::fn_addr_eq(ours.build, config.strategy.build))
 }
 
 /// The strategies of a run by operator.

@@ -20,6 +20,7 @@ mod events;
 mod faults;
 pub mod machine;
 pub mod narrator;
+pub(crate) mod provenance;
 mod reader;
 pub(crate) mod rephasing;
 pub mod run;

@@ -2,6 +2,7 @@
 
 use crate::plan::{PlannedFault, PlannedPlace, RunPlan};
 use crate::world::machine::{Exceeded, FaultHit, MachineLog, Touched};
+use crate::world::provenance::Provenance;
 use crate::world::reader::{self, Observed};
 use crate::world::{self, Ended, EventWorld, Finished, World};
 use aftermath_core::hash::TraceHash;
@@ -11,6 +12,7 @@ use aftermath_systems::claim::FaultKind;
 use aftermath_systems::operator::Digest;
 use aftermath_systems::plan::InstancePlan;
 use aftermath_systems::protocol::{InstanceId, MILLISECOND, Nanos, NodeId};
+use std::cell::Cell;
 use std::hash::Hasher;
 use std::ops::Range;
 use std::rc::Rc;
@@ -57,6 +59,8 @@ pub struct RunLog {
     pub longest_wait_ns: Nanos,
     /// The faults on links that began, each with a machine at one end.
     links: Vec<(NodeId, FaultHit)>,
+    /// The journal that the run has kept, until the judge takes it.
+    pub(crate) provenance: Option<Rc<Cell<Option<Provenance>>>>,
 }
 
 /// Runs a plan in the event world.
@@ -67,6 +71,9 @@ pub fn run(plan: &Rc<RunPlan>, traced: bool) -> RunLog {
 /// Runs a plan and the same plan without faults in the event world, and returns their logs in this
 /// order. The time before the first fault is simulated once, where that gives the same logs.
 pub fn run_beside_reference(plan: &Rc<RunPlan>, reference: &Rc<RunPlan>) -> (RunLog, RunLog) {
+    if Provenance::is_kept_in_first_run(plan) {
+        return (run(plan, false), run(reference, false));
+    }
     let log = |plan, finished| RunLog::of(plan, finished, Vec::new());
     let mut world = EventWorld::new(plan, false);
     match world.fork_reference(reference) {
@@ -89,7 +96,16 @@ pub fn run_with_passages(plan: &Rc<RunPlan>) -> RunLog {
 /// # Panics
 /// When the plan is too large for the world, see [`world::run()`].
 pub fn run_in(world: World, plan: &Rc<RunPlan>, traced: bool) -> RunLog {
-    RunLog::of(plan, world::run(world, plan, traced), Vec::new())
+    let simulate = || world::run(world, plan, traced);
+    if world != World::Events || !Provenance::is_kept_in_first_run(plan) {
+        return RunLog::of(plan, simulate(), Vec::new());
+    }
+    let (finished, provenance) = Provenance::record(plan, plan.limits.results_bytes / 8, simulate);
+    let mut log = RunLog::of(plan, finished, Vec::new());
+    if !provenance.journal.is_full() {
+        log.provenance = Some(Rc::new(Cell::new(Some(provenance))));
+    }
+    log
 }
 
 /// The faults on links that began before the end of the run. Each one is reported at the first task
@@ -198,6 +214,7 @@ impl RunLog {
         }
         RunLog {
             links: links(plan, &nodes, length_ns),
+            provenance: None,
             plan: Rc::clone(plan),
             ended,
             length_ns,

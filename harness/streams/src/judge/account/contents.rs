@@ -65,7 +65,7 @@ pub(super) struct Results {
 
 /// The results of all aggregates of a run.
 pub(super) struct Contents<'a> {
-    rerun: &'a Rerun,
+    rerun: &'a Rerun<'a>,
     pub scope: &'a AccountScope,
     pub results: BTreeMap<AggregateId, Results>,
     /// Each final total of a leader, with that of a standby which has another state after the same
@@ -85,7 +85,7 @@ pub(super) struct Contents<'a> {
 impl<'a> Contents<'a> {
     /// The contents of the final states, and of the outputs that `seen` has.
     pub fn of(
-        rerun: &'a Rerun,
+        rerun: &'a Rerun<'a>,
         seen: &RunLog,
         scope: &'a AccountScope,
     ) -> Result<Contents<'a>, NoAccount> {

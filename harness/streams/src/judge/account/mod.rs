@@ -59,7 +59,7 @@ impl InputAccount {
     ) -> Result<InputAccount, NoAccount> {
         let rerun = Rerun::of(run)?;
         // A fork of a sweep has only a part of its outputs.
-        let seen = if run.is_fork() { &rerun.log } else { run };
+        let seen = if run.is_fork() { &*rerun.log } else { run };
         let contents = Contents::of(&rerun, seen, scope)?;
         let miscounts = Miscounts::of(&contents, expected);
         let mut account = InputAccount { miscounts, ..InputAccount::default() };

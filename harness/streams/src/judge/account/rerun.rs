@@ -1,16 +1,15 @@
 //! Repeats a run with a journal of provenance. Runs are deterministic and the journal has no
 //! modelled cost, so the second run has the same events.
 
+use crate::world::provenance::Provenance;
 use crate::world::run::RunLog;
-use crate::world::{Ended, EventWorld};
+use crate::world::{Ended, EventWorld, Finished};
 use aftermath_judge::outputs::Delivery;
-use aftermath_systems::blocks::empty_journal;
 use aftermath_systems::protocol::{NodeId, StreamId};
 use aftermath_systems::provenance::{
     AdditionId, Aggregate, Content, Emission, EmissionId, Journal,
 };
-use std::cell::RefCell;
-use std::rc::Rc;
+use std::borrow::Cow;
 use tracing::subscriber::{NoSubscriber, with_default};
 
 /// Why the inputs of a run could not be counted.
@@ -48,36 +47,24 @@ impl NoAccount {
 }
 
 /// A run with the provenance of its results.
-pub(super) struct Rerun {
-    pub log: RunLog,
+pub(super) struct Rerun<'a> {
+    pub log: Cow<'a, RunLog>,
     pub journal: Journal,
     /// By node, the aggregates in its final state; `None` if it shows no tracked operator.
     pub final_states: Vec<Option<Vec<(Aggregate, AdditionId)>>>,
 }
 
-impl Rerun {
-    pub fn of(run: &RunLog) -> Result<Rerun, NoAccount> {
-        let plan = &run.plan;
-        let journal = empty_journal(&plan.systems, plan.limits.results_bytes / 2);
-        let journal = Rc::new(RefCell::new(journal));
-        plan.systems.journal.replace(Some(Rc::clone(&journal)));
-        let mut world = EventWorld::new(plan, false);
-        world.logs_mut().for_each(|log| log.skips_hash = true);
-        for (node, machine) in (0..).map(NodeId).zip(&run.nodes) {
-            for (fault, awaited) in &machine.log.armed {
-                world.arm(*fault, node, awaited.clone());
-            }
+impl<'a> Rerun<'a> {
+    /// Repeats a run, unless it has kept a journal the first time.
+    pub fn of(run: &'a RunLog) -> Result<Rerun<'a>, NoAccount> {
+        if let Some(kept) = run.provenance.as_ref().and_then(|kept| kept.take()) {
+            let Provenance { journal, final_states } = kept;
+            return Ok(Rerun { log: Cow::Borrowed(run), journal, final_states });
         }
-        // `replay` has printed the debug messages of this run already.
-        let finished = if tracing::enabled!(target: "aftermath", tracing::Level::INFO) {
-            with_default(NoSubscriber::new(), || world.finish())
-        } else {
-            world.finish()
-        };
-        plan.systems.journal.take();
-        let final_states = finished.machines.iter().map(|it| it.tracked_aggregates()).collect();
+        let plan = &run.plan;
+        let (finished, Provenance { journal, final_states }) =
+            Provenance::record(plan, plan.limits.results_bytes / 2, || simulate_again(run));
         let log = RunLog::of(plan, finished, Vec::new());
-        let journal = journal.take();
         if journal.is_full() || log.exceeded().is_some() {
             return Err(NoAccount::TooLarge);
         }
@@ -86,7 +73,7 @@ impl Rerun {
         if log.ended != Ended::Drained || !is_same {
             return Err(NoAccount::RerunDiffers);
         }
-        Ok(Rerun { log, journal, final_states })
+        Ok(Rerun { log: Cow::Owned(log), journal, final_states })
     }
 
     pub fn emission(&self, id: EmissionId) -> &Emission {
@@ -116,5 +103,21 @@ impl Rerun {
             Content::Inputs([Some(source), None]) => self.window_behind(source),
             _ => None,
         }
+    }
+}
+
+fn simulate_again(run: &RunLog) -> Finished {
+    let mut world = EventWorld::new(&run.plan, false);
+    world.logs_mut().for_each(|log| log.skips_hash = true);
+    for (node, machine) in (0..).map(NodeId).zip(&run.nodes) {
+        for (fault, awaited) in &machine.log.armed {
+            world.arm(*fault, node, awaited.clone());
+        }
+    }
+    // `replay` has printed the debug messages of this run already.
+    if tracing::enabled!(target: "aftermath", tracing::Level::INFO) {
+        with_default(NoSubscriber::new(), || world.finish())
+    } else {
+        world.finish()
     }
 }
