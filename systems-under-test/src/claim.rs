@@ -118,6 +118,12 @@ pub enum Answer {
 }
 
 impl Answer {
+    /// The answer of a strategy that replays all unsaved inputs of a nondeterministic operator. It
+    /// claims nothing about outputs. But after a single crash no input may be missing, unless a
+    /// receiver deduplicates, and so takes new outputs for old ones.
+    pub const RECOMPUTES: Answer =
+        Answer::NotCovered("a nondeterministic operator may recompute other values");
+
     /// The combined answer for two faults, or for two operators that one fault affects. The result
     /// is *not covered* if either answer is.
     pub fn join(self, other: Answer) -> Answer {

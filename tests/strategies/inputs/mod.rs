@@ -94,3 +94,16 @@ fn a_transaction_that_survives_its_rollback_counts_twice() {
     let record = run("processing-time", "counts-twice", 1, [1, 1, 1]);
     assert_eq!(missing_and_repeated(&record), (0, 200));
 }
+
+#[test]
+fn recomputed_windows_of_processing_time_must_lack_no_input() {
+    let path = "tests/strategies/inputs/at-least-once.toml";
+    let text = text_of(path).replace("kind = \"count\"", "kind = 'timeout-window', window = '20s'");
+    let scenario = parse(&text, path);
+    for (name, status, missing) in
+        [("correct", Status::NotCovered, 0), ("forgets", Status::Broken, 500)]
+    {
+        let record = judge(&scenario, case(&scenario, name, "passive-standby"), 0);
+        assert_eq!((record.status, missing_and_repeated(&record).0), (status, missing), "{name}");
+    }
+}

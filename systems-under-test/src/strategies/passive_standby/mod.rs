@@ -188,7 +188,7 @@ impl Strategy for PassiveStandby {
             return Answer::NotCovered("outputs in flight were lost in the failover");
         }
         if situation.class == OperatorClass::Arbitrary {
-            return Answer::NotCovered("a nondeterministic operator may recompute other values");
+            return Answer::RECOMPUTES;
         }
         Answer::Claim(Claim::repeating(situation))
     }
