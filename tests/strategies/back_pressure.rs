@@ -149,7 +149,9 @@ fn a_fault_behind_an_arrival_order_union_is_no_false_alarm() {
     let scenario = scenario(&text);
     let record = judge(&scenario, &scenario.cases[0], 1);
     assert!(record.counts.wrong > 0, "the pause changes the order at the union");
-    assert_eq!(record.status, Status::NotCovered, "{:?}", record.reasons);
+    let inputs = record.counts.inputs.expect("the union has a total");
+    assert_eq!((inputs.missing, inputs.repeated, inputs.unexplained), (0, 0, 0));
+    assert_eq!(record.status, Status::Held, "{:?}", record.reasons);
 }
 
 /// The planted bug loses an output of `count`. `WINDOW_INPUT` is the source of the window.
