@@ -40,7 +40,9 @@ pub fn render(rows: &[Row]) -> String {
     let lines = rows.iter().map(|row| {
         let mut fields = fields(row, &quantities, &causes, has_histories);
         fields.extend(system(row).into_iter().filter(|_| has_systems));
-        fields.extend(account(row).into_iter().filter(|_| has_accounts));
+        if has_accounts {
+            fields.extend(account(row));
+        }
         fields.extend(stepping(row).into_iter().filter(|_| has_steps));
         fields.extend(output_names.iter().flat_map(|name| output(row, name)));
         fields

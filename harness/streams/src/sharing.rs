@@ -53,7 +53,10 @@ impl PhasedReference {
     /// heartbeats if the job allows that. A user's strategy may read the phase from the plan.
     pub fn record(config: &RunConfig, seed: Seed) -> (RunLog, Option<PhasedReference>) {
         let (log, traffic) = run_with_traffic(&Rc::new(RunPlan::reference(config, seed)));
-        let phased = traffic.filter(|_| is_built_in(config)).map(|traffic| {
+        if !is_built_in(config) {
+            return (log, None);
+        }
+        let phased = traffic.map(|traffic| {
             let run = Rc::new(ReferenceRun::new(log.clone(), None));
             PhasedReference { config: config.clone(), seed, run, traffic }
         });

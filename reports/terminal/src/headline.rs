@@ -133,7 +133,7 @@ fn common_outcome(largest: &Group, overview: &Overview) -> Option<String> {
         (some, all) if some == all => format!("all {} {noun}", number(all)),
         (some, all) => format!("{} of {} {noun}", number(some), number(all)),
     };
-    let of_inputs = of_inputs(largest).filter(|_| alike == largest.lines.len());
+    let of_inputs = if alike == largest.lines.len() { of_inputs(largest) } else { None };
     let predicate = of_inputs.unwrap_or_else(|| predicate(&overview.columns, &largest.outcomes));
     Some(format!("{subject} {predicate}"))
 }

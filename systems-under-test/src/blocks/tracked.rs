@@ -25,10 +25,10 @@ pub fn empty_journal(plan: &Plan, bytes_max: u64) -> Journal {
     }
     let mut producers = Vec::new();
     for (instance, planned) in (0..).map(InstanceId).zip(&plan.instances) {
-        let task = plan.operator(planned.operator).operator();
-        let Some(task) = task.filter(|_| is_tracked[planned.operator.index()]) else {
+        let Some(task) = plan.operator(planned.operator).operator() else { continue };
+        if !is_tracked[planned.operator.index()] {
             continue;
-        };
+        }
         for (input, output) in planned.streams.iter().chain(&planned.later_streams) {
             let index = usize::from(output.0);
             producers.resize(producers.len().max(index + 1), None);

@@ -92,8 +92,11 @@ impl<'a> SteppedSubject<'a> {
     fn make_steps(&self, seed: u64, stop: &AtomicBool) -> Option<Vec<JudgedRun>> {
         let config = &self.case.config;
         let (reference, phased) = PhasedReference::record(config, Seed(seed));
-        let phased =
-            phased.filter(|_| self.worlds.of_seed(seed) == Worlds::Events).map(RefCell::new);
+        let phased = if self.worlds.of_seed(seed) == Worlds::Events {
+            phased.map(RefCell::new)
+        } else {
+            None
+        };
         // Once it is stopped, one run stands in for all further steps, so that the search ends at
         // once. Its result is then dropped.
         let stand_in = OnceCell::new();

@@ -46,7 +46,7 @@ pub fn disruptions(
         }
         spans.push(span);
         // A machine that has stopped holds nothing up once its successor delivers.
-        let succeeded = back_at.filter(|_| kind.kills() || kind == FaultKind::Pause);
+        let succeeded = if kind.kills() || kind == FaultKind::Pause { back_at } else { None };
         holdups.push(FaultSpan { answered: succeeded.unwrap_or(span.answered), ..span });
     }
     // A fault can move a later rescaling to another time than in the reference run. The outputs

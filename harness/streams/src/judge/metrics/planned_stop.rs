@@ -212,7 +212,7 @@ impl UsualLag {
             let before = if had_backlog { least } else { worst };
             // A barrier that waits behind a backlog makes its checkpoint slow.
             let keeps_up = has_drained(reference).iter().all(|has_drained| *has_drained);
-            let after = last_wait_for_a_commit(reference, savepoint).filter(|_| keeps_up);
+            let after = if keeps_up { last_wait_for_a_commit(reference, savepoint) } else { None };
             return Some(UsualLag {
                 typical: before - interval,
                 limit: before.max(after.unwrap_or(0)) + margin,
