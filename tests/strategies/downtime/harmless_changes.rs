@@ -143,10 +143,11 @@ impl Job {
         run(self.strategy, &self.text(), self.seed)
     }
 
-    /// The status, and the guarantee that the outputs show. Windows of processing time have other
-    /// contents after any change of timing, so whether they equal the reference run's is chance.
+    /// The status, and the guarantee that is judged. Windows of processing time have other contents
+    /// after any change of timing, so where nothing is claimed for them, their outcome is chance.
     fn verdict(&self, record: &Record) -> (Status, Option<Guarantee>) {
-        (record.status, (self.kind != "timeout-window").then_some(record.observed))
+        let is_chance = self.kind == "timeout-window" && record.status == Status::NotCovered;
+        (record.status, (!is_chance).then(|| record.judged_guarantee()))
     }
 
     fn harmless_changes(self) -> Vec<Job> {
