@@ -117,12 +117,14 @@ pub enum Answer {
     NotCovered(&'static str),
 }
 
+/// The reason of [`Answer::RECOMPUTES`].
+pub(crate) const MAY_RECOMPUTE: &str = "a nondeterministic operator may recompute other values";
+
 impl Answer {
     /// The answer of a strategy that replays all unsaved inputs of a nondeterministic operator. It
     /// claims nothing about outputs. But after a single crash no input may be missing, unless a
     /// receiver deduplicates, and so takes new outputs for old ones.
-    pub const RECOMPUTES: Answer =
-        Answer::NotCovered("a nondeterministic operator may recompute other values");
+    pub const RECOMPUTES: Answer = Answer::NotCovered(MAY_RECOMPUTE);
 
     /// The combined answer for two faults, or for two operators that one fault affects. The result
     /// is *not covered* if either answer is.

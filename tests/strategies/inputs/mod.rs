@@ -107,3 +107,15 @@ fn recomputed_windows_of_processing_time_must_lack_no_input() {
         assert_eq!((record.status, missing_and_repeated(&record).0), (status, missing), "{name}");
     }
 }
+
+#[test]
+fn a_rollback_without_replay_may_lack_inputs_in_windows_of_processing_time() {
+    let path = "tests/strategies/inputs/processing-time.toml";
+    let text = text_of(path)
+        .replace("sink.kind = \"transactional\"", "strategy.checkpoint-rollback.replay = 'no'")
+        .replace("plant = \"open-transaction-kept\"", "");
+    let scenario = parse(&text, path);
+    let record = judge(&scenario, case(&scenario, "correct", "checkpoint-rollback"), 0);
+    assert!(missing_and_repeated(&record).0 > 0);
+    assert_eq!(record.status, Status::NotCovered, "{:?}", record.reasons);
+}

@@ -43,6 +43,7 @@ mod planted;
 pub(super) mod task;
 mod transactional;
 
+use crate::claim::MAY_RECOMPUTE;
 use crate::planted_nodes::plant;
 use crate::prelude::*;
 use task::LoggingTask;
@@ -122,7 +123,7 @@ fn not_covered(situation: &Situation) -> Option<&'static str> {
     } else if situation.under_repair.upstream {
         Some("the upstream neighbour had lost what it had sent")
     } else if situation.class == OperatorClass::Arbitrary {
-        Some("a nondeterministic operator may recompute other values")
+        Some(MAY_RECOMPUTE)
     } else {
         None
     }
