@@ -227,7 +227,16 @@ fn forks_of_a_sweep_keep_their_credits() {
         let lengths = Lengths { first_ns: 40 * MS, last_ns: 40 * MS };
         let audit_millionths = 1_000_000;
         let limit = Some(12);
-        let sweep = Sweep { case, seed: 1, lengths, audit_millionths, limit, pairs: None, jobs: 1 };
+        let sweep = Sweep {
+            case,
+            seed: 1,
+            lengths,
+            audit_millionths,
+            limit,
+            pairs: None,
+            jobs: 1,
+            has_demand: true,
+        };
         let swept = sweep.run(&AtomicBool::new(false), &|| {});
         assert!(swept.found.iter().any(|found| found.verdict.is_some()));
         for found in &swept.found {

@@ -33,6 +33,7 @@ fn two_failures_at_any_protocol_points_lose_and_repeat_nothing() {
         limit: None,
         pairs: Some(400),
         jobs: 2,
+        has_demand: true,
     };
     let found = sweep.run(&AtomicBool::new(false), &|| ()).found;
     let harms = |found: &&SweptRun| {

@@ -68,6 +68,7 @@ fn the_sweep_breaks_no_guarantee() {
             limit: Some(4 * seeds(5) as usize),
             pairs: None,
             jobs: 2,
+            has_demand: true,
         };
         let found = sweep.run(&AtomicBool::new(false), &|| ()).found;
         let verdicts = found.iter().filter_map(|found| found.verdict.as_ref());

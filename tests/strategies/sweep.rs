@@ -24,6 +24,7 @@ fn sweep_of<'a>(case: &'a Case) -> Sweep<'a> {
         limit: None,
         pairs: None,
         jobs: 2,
+        has_demand: true,
     }
 }
 

@@ -19,7 +19,16 @@ const MS: u64 = 1_000_000;
 /// Every run is audited.
 fn sweep_of(case: &Case, length_ms: u64) -> Sweep<'_> {
     let lengths = Lengths { first_ns: length_ms * MS, last_ns: length_ms * MS };
-    Sweep { case, seed: 0, lengths, audit_millionths: 1_000_000, limit: None, pairs: None, jobs: 2 }
+    Sweep {
+        case,
+        seed: 0,
+        lengths,
+        audit_millionths: 1_000_000,
+        limit: None,
+        pairs: None,
+        jobs: 2,
+        has_demand: true,
+    }
 }
 
 /// Asserts that every failure struck and that no audit disagrees.

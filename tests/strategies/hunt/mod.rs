@@ -102,6 +102,7 @@ impl Pairs {
             limit: None,
             pairs: Some(self.pairs),
             jobs: 2,
+            has_demand: true,
         };
         let found = sweep.run(&AtomicBool::new(false), &|| ()).found;
         let broken =

@@ -60,6 +60,8 @@ pub struct Sweep<'a> {
     pub pairs: Option<usize>,
     /// How many forks at once.
     pub jobs: usize,
+    /// Whether the verdicts will be held to a [demand](Verdict::demand).
+    pub has_demand: bool,
 }
 
 #[derive(Debug)]
@@ -154,6 +156,9 @@ impl Sweep<'_> {
                 let config = &self.case.config;
                 let share = take_turn(self.jobs, || {
                     let mut context = SweepContext::with(config, self.seed, self.lengths, faults);
+                    if !self.counts_inputs(&context.plan) {
+                        context.reference.reference_facts.prefer_the_ledger();
+                    }
                     let share =
                         Share { sweep: self, shard, part, stop, interrupted: &interrupted, done };
                     let found = match self.pairs {
@@ -177,6 +182,13 @@ impl Sweep<'_> {
         sort_by_key(&mut found, |found: &SweptRun| (found.point, found.failures[0].kind));
         let merged = points.list.iter().filter(|point| point.same_as_before).count();
         Swept { points, merged, found, interrupted: interrupted.into_inner(), drain_within_ns }
+    }
+
+    /// Whether an account of inputs could change the status of a fork. It takes a second run from
+    /// start to end, which for a window is ten times the work of the fork. Amnesia claims to lose
+    /// inputs, and has no replay or saved state through which one could count twice.
+    fn counts_inputs(&self, plan: &RunPlan) -> bool {
+        self.has_demand || !plan.has_only_amnesia || self.case.config.plant.is_some()
     }
 
     /// Runs the failures from start to end, as a scenario would, with a plan of their own.

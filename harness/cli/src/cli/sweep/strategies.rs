@@ -63,6 +63,7 @@ impl Sweeper for StrategySweeper<'_> {
         let case = &drawn_case(self.cases[index], seed);
         let pairs = self.request.pairs();
         let sweep = Sweep {
+            has_demand: args.demand.guarantee.is_some(),
             case,
             seed,
             lengths: lengths(args, case),

@@ -109,6 +109,11 @@ impl ReferenceFacts {
             ),
         }
     }
+
+    /// Keeps the account of inputs only if the job has outputs that the ledger cannot judge.
+    pub(crate) fn prefer_the_ledger(&mut self) {
+        self.account_scope.take_if(|scope| !scope.judges_timed_outputs);
+    }
 }
 
 /// All that the checkers found in a run.
