@@ -86,6 +86,8 @@ struct Tail {
 struct Spell {
     entries: usize,
     is_ripple: bool,
+    /// Until when its outputs were overdue, ns.
+    until: Nanos,
 }
 
 impl Settling {
@@ -222,13 +224,18 @@ impl Settling {
         let mut latest_spell = vec![0; routes];
         let mut spell_of = Vec::with_capacity(late.len());
         for output in late.iter() {
-            if !output.continues_streak {
+            // Between two windows, a backlog can end without any output on time that shows it.
+            let follows_a_backlog = |previous: &Spell| {
+                !previous.is_ripple && output.is_slight && output.due > previous.until + self.ripple
+            };
+            if !output.continues_streak || follows_a_backlog(&spells[latest_spell[output.route]]) {
                 latest_spell[output.route] = spells.len();
-                spells.push(Spell { entries: 0, is_ripple: true });
+                spells.push(Spell { entries: 0, is_ripple: true, until: 0 });
             }
             spell_of.push(latest_spell[output.route]);
             let spell = &mut spells[latest_spell[output.route]];
             spell.entries += 1;
+            spell.until = spell.until.max(output.until);
             let may_grow = output.is_unresolved && spell.entries > LAST_RIPPLE_MAX;
             spell.is_ripple &= output.is_slight && !may_grow;
         }

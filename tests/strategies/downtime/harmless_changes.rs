@@ -212,6 +212,13 @@ fn neither_the_verdict_nor_the_recovery_time_moves(effort: Effort) {
 }
 quick_and_gate!(neither_the_verdict_nor_the_recovery_time_moves);
 
+#[test]
+fn windows_that_are_a_millisecond_late_do_not_prolong_a_recovery() {
+    let job = Job { longer_link: Some("events -> total/0/1"), stream_s: 20, ..Job::draw(1_321) };
+    // The last window behind the backlog arrives at 6,182 ms, and the fault is at 4,253 ms.
+    assert_eq!(recovery_time(&job.run()).exact().map(|ns| ns / MS), Some(1_929));
+}
+
 fn simple_jobs_agree_with_the_fluid_model(effort: Effort) {
     let mut worst = 0.0;
     for drawn in seed_range(effort.pick(4, 28)).map(Job::draw) {
