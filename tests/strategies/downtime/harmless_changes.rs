@@ -219,6 +219,13 @@ fn windows_that_are_a_millisecond_late_do_not_prolong_a_recovery() {
     assert_eq!(recovery_time(&job.run()).exact().map(|ns| ns / MS), Some(1_929));
 }
 
+#[test]
+fn the_old_windows_of_a_standby_are_not_put_down_to_an_earlier_redelivery() {
+    let job = Job { stream_s: 35, ..Job::draw(1_381) };
+    let with_copies = Job { has_copies: true, ..job };
+    assert_eq!(recovery_time(&with_copies.run()), recovery_time(&job.run()));
+}
+
 fn simple_jobs_agree_with_the_fluid_model(effort: Effort) {
     let mut worst = 0.0;
     for drawn in seed_range(effort.pick(4, 28)).map(Job::draw) {

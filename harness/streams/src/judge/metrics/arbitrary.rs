@@ -193,9 +193,31 @@ impl ByTime<'_> {
             let gaps = self.compare_gaps(path, &usual[path], outputs, margin);
             compared.extend(gaps.into_iter().map(|gap| (gap, 0)));
             usual[path].sort_by_key(|output| output.scheduled);
-            compared.extend(self.compare_lags(path, &usual[path], outputs, margin));
+            let mut of_path = self.compare_lags(path, &usual[path], outputs, margin);
+            self.date_outputs_of_standbys(outputs, &mut of_path);
+            compared.append(&mut of_path);
         }
         self.measure(compared, shifted.paths.clone(), margin)
+    }
+
+    /// A standby that takes over sends outputs that it computed before the fault. If the path was on
+    /// time until that fault, they are overdue only since then, and no earlier fault is to blame.
+    fn date_outputs_of_standbys(&self, outputs: &[Passage], compared: &mut [Compared]) {
+        let holdups = &self.settling.holdups;
+        for fault in holdups {
+            let arrived = outputs.partition_point(|output| output.at <= fault.from);
+            let Some((before, after)) = compared.split_at_mut_checked(arrived) else { return };
+            let last_arrival = outputs[..arrived].last().map_or(0, |output| output.at);
+            let was_late =
+                before.last().is_some_and(|(last, _)| last_arrival > last.route_deadline);
+            let was_held_up =
+                holdups.iter().any(|it| it.from < fault.from && it.answered >= last_arrival);
+            if !was_late && !was_held_up {
+                for (output, _) in after {
+                    output.due = output.due.max(fault.from);
+                }
+            }
+        }
     }
 
     /// Gives each passage the deadlines of the one that is nearest in time in the reference run.
