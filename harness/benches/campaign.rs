@@ -138,7 +138,11 @@ impl Job {
         assert!(status.success(), "{command:?}: {status}");
         let text = std::fs::read_to_string(out.join(self.file)).expect("the command writes it");
         let lines = text.lines().map(|line| serde_json::from_str(line).expect("a line is JSON"));
-        let lines: Vec<Value> = lines.filter(|line| (self.runs)(line) > 0).collect();
+        let mut lines: Vec<Value> = lines.filter(|line| (self.runs)(line) > 0).collect();
+        // Programs before 0.1.6 count only outputs.
+        for counts in lines.iter_mut().filter_map(|line| line.get_mut("counts")?.as_object_mut()) {
+            counts.remove("inputs");
+        }
         let result = |line: &Value| {
             let part = |path: &&str| line.pointer(path).expect("the format has it").to_string();
             let parts: Vec<String> = self.compared.iter().map(part).collect();
