@@ -119,3 +119,13 @@ fn a_rollback_without_replay_may_lack_inputs_in_windows_of_processing_time() {
     assert!(missing_and_repeated(&record).0 > 0);
     assert_eq!(record.status, Status::NotCovered, "{:?}", record.reasons);
 }
+
+#[test]
+fn a_failover_that_skips_inputs_between_two_windows_has_a_recovery_time() {
+    let path = "scenarios/nexmark.toml";
+    let scenario = parse(&text_of(path).replace("events = 30000", "events = 15000"), path);
+    let record = judge(&scenario, case(&scenario, "q12: bids by the clock", "amnesia"), 20);
+    // The spare takes over 270 ms after the fault, and the next window closes on time.
+    let recovery_ms = record.recovery_time().ns().map(|ns| ns / 1_000_000);
+    assert!(matches!(recovery_ms, Some(269..=272)), "{recovery_ms:?}");
+}

@@ -171,6 +171,7 @@ impl ByTime<'_> {
                 }
             }
             compared.append(&mut of_instance);
+            compared.extend(self.skipped_inputs(instance, &usual[instance], inputs));
         }
         let parts = (0..usual.len()).map(|instance| vec![instance]).collect();
         let mut settled = self.measure(compared, parts, margin);
@@ -178,6 +179,27 @@ impl ByTime<'_> {
             *disruption = without_downtime(*disruption);
         }
         settled
+    }
+
+    /// The inputs that came while a failed instance was being replaced, and that nothing replayed.
+    /// Both lists are in the order of the schedule.
+    fn skipped_inputs(
+        &self,
+        instance: usize,
+        usual: &[Passage],
+        processed: &[Passage],
+    ) -> Vec<Compared> {
+        let is_in_failover = |input: &&Passage| {
+            let mut faults = self.settling.holdups.iter();
+            faults.any(|fault| {
+                fault.replaced.is_some_and(|end| (fault.from..end).contains(&input.at))
+            })
+        };
+        let is_skipped = |input: &&Passage| {
+            processed.binary_search_by_key(&input.scheduled, |it| it.scheduled).is_err()
+        };
+        let skipped = usual.iter().filter(is_in_failover).filter(is_skipped);
+        skipped.map(|input| (overdue(instance, input.at, Fate::Lost), 0)).collect()
     }
 
     /// The disruption that the readers of shifted routes see.
@@ -263,15 +285,6 @@ impl ByTime<'_> {
         outputs: &[Passage],
         margin: Nanos,
     ) -> Vec<ExpectedOutput> {
-        let overdue = |due: Nanos, fate: Fate| ExpectedOutput {
-            route,
-            scheduled: due,
-            due,
-            own_deadline: due,
-            route_deadline: due,
-            global_deadline: due,
-            fate,
-        };
         let holdups = &self.settling.holdups;
         let mut gaps = Vec::new();
         let mut previous = 0;
@@ -286,18 +299,18 @@ impl ByTime<'_> {
             let is_struck = faults.any(|fault| from <= fault.replaced.unwrap_or(fault.from));
             let allowed = if is_struck { usual_gap } else { 2 * usual_gap };
             if at - from > allowed + margin {
-                gaps.push(overdue(from + usual_gap, Fate::Arrived(at)));
+                gaps.push(overdue(route, from + usual_gap, Fate::Arrived(at)));
             }
         }
 
         // The route may have fallen silent for good.
         let missing = usual.iter().filter(|output| output.at > previous);
         if self.run.ended != Ended::Drained {
-            gaps.extend(missing.map(|output| overdue(output.at, Fate::Pending)));
+            gaps.extend(missing.map(|output| overdue(route, output.at, Fate::Pending)));
         } else if previous < self.run.plan.systems.workload.end_at
             && holdups.iter().any(|fault| previous < fault.answered)
         {
-            gaps.extend(missing.map(|output| overdue(output.at, Fate::Lost)));
+            gaps.extend(missing.map(|output| overdue(route, output.at, Fate::Lost)));
         }
         gaps
     }
@@ -322,6 +335,19 @@ impl ByTime<'_> {
         };
         let settling = Settling { margin, ..self.settling.clone() };
         settling.measure(&account, self.faults, &|nth| compared[nth].1)
+    }
+}
+
+/// An input or output that is late from the instant at which it is due.
+fn overdue(route: usize, due: Nanos, fate: Fate) -> ExpectedOutput {
+    ExpectedOutput {
+        route,
+        scheduled: due,
+        due,
+        own_deadline: due,
+        route_deadline: due,
+        global_deadline: due,
+        fate,
     }
 }
 
