@@ -49,6 +49,8 @@ pub struct Settling {
     pub holdups: Vec<FaultSpan>,
     /// The longest delay in a ripple, ns.
     pub ripple: Nanos,
+    /// The part of `ripple` that output buffers can cause without any queue, ns.
+    pub buffers: Nanos,
     /// Two lags that differ by no more than this are the same, ns.
     pub margin: Nanos,
 }
@@ -224,9 +226,11 @@ impl Settling {
         let mut latest_spell = vec![0; routes];
         let mut spell_of = Vec::with_capacity(late.len());
         for output in late.iter() {
-            // Between two windows, a backlog can end without any output on time that shows it.
+            // Between two windows, a backlog can end without any output on time that shows it. A
+            // delay that buffers do not explain may still be the rest of that backlog.
+            let is_only_buffered = output.is_slight && output.until < output.due + self.buffers;
             let follows_a_backlog = |previous: &Spell| {
-                !previous.is_ripple && output.is_slight && output.due > previous.until + self.ripple
+                !previous.is_ripple && is_only_buffered && output.due > previous.until + self.ripple
             };
             if !output.continues_streak || follows_a_backlog(&spells[latest_spell[output.route]]) {
                 latest_spell[output.route] = spells.len();

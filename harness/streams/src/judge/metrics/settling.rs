@@ -28,6 +28,7 @@ pub(super) fn settling(
         has_drained: has_drained(run),
         holdups,
         ripple: slack.ripple,
+        buffers: slack.buffers,
         margin,
     }
 }
