@@ -3,6 +3,7 @@
 
 mod dedup;
 mod late_events;
+mod recovery;
 mod settings;
 
 use crate::support::effort::seed_range;

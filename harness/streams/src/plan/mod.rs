@@ -78,6 +78,9 @@ pub struct RunPlan {
     pub faults: Vec<PlannedFault>,
     /// What the faults do to the inputs before they enter the job.
     pub(crate) intake: Intake,
+    /// If the faults change the inputs and do more than that: the plan in which the sources deliver
+    /// these same inputs, and nothing else goes wrong.
+    pub(crate) only_disorder: Option<Rc<RunPlan>>,
     /// Whether some fault leaves processes alive. Then a leader may live on after its replacement.
     pub has_survivable_fault: bool,
     /// The faults on links that have an instant.
@@ -173,6 +176,27 @@ impl RunPlan {
         drawn: Option<Drawn>,
         workload: Workload,
     ) -> RunPlan {
+        let (mut plan, faults) = RunPlan::before_faults(config, seed, stratum, drawn, workload);
+        plan.add_faults(faults);
+        let does_more = plan.faults.len() > plan.intake.faults.len()
+            || plan.link_faults.iter().any(|fault| !fault.pairs.is_empty());
+        if does_more && !plan.intake.mishaps.is_empty() {
+            let workload = workload::build(config, seed);
+            let (only_disorder, _) =
+                RunPlan::before_faults(config, seed, stratum, plan.drawn.clone(), workload);
+            plan.only_disorder = Some(Rc::new(only_disorder));
+        }
+        plan
+    }
+
+    /// Returns a plan whose inputs are as the faults leave them, and the faults, which it lacks.
+    fn before_faults(
+        config: &RunConfig,
+        seed: Seed,
+        stratum: u32,
+        drawn: Option<Drawn>,
+        workload: Workload,
+    ) -> (RunPlan, Vec<PlannedFault>) {
         let assigned = Assignment::new(config);
         let systems = topology::build(config, &assigned, seed, workload);
         let commits = |operator: &OperatorPlan| {
@@ -223,6 +247,7 @@ impl RunPlan {
             retransmit_ns: network.retransmit.ns(),
             faults: Vec::new(),
             intake: Intake::default(),
+            only_disorder: None,
             drawn: None,
             mutation: None,
             wrap_node: None,
@@ -241,8 +266,7 @@ impl RunPlan {
             let delay = delay.saturating_add(plan.restart_delay_ns);
             plan.drain_within_ns = plan.drain_within_ns.saturating_add(delay);
         }
-        plan.add_faults(faults);
-        plan
+        (plan, faults)
     }
 
     /// The same plan without faults. The judge compares each run with this *reference run*.

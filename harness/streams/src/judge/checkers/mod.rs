@@ -4,6 +4,7 @@
 
 mod claims;
 mod comparison;
+mod disorder;
 mod durability;
 mod evidence;
 mod inputs;
@@ -248,6 +249,10 @@ pub fn judge_without(whole: &Comparison, excuse: Option<Excuse>) -> RunVerdict {
         Some(Err(why)) => Some(*why),
         None => None,
     };
+    // A further finding would only repeat the ones so far, at the cost of a further run.
+    if broken.is_empty() && unexplained.is_empty() {
+        (unexplained, examples) = disorder::check(whole, excuse);
+    }
     let forbids_loss = matches!(&claimed, Claimed::Guarantee(claim) if !claim.gap);
     if has_excused_values && claims::miscounted::needs_account(&excuses, forbids_loss) {
         evidence.undecided.extend(no_account.map(NoAccount::reason));

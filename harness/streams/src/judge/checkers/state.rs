@@ -80,6 +80,26 @@ pub fn is_wrong_for_good(case: &Comparison) -> bool {
     })
 }
 
+/// The instances whose leader ends with another state than in `other`, a run with the same inputs.
+pub fn leaders_that_differ(run: &RunLog, other: &RunLog) -> Vec<Witness> {
+    let systems = &run.plan.systems;
+    let mut witnesses = Vec::new();
+    for instance in &systems.instances {
+        let operator = systems.operator(instance.operator);
+        let [found, expected] = [run, other].map(|run| leader(run, instance).map(|it| it.state));
+        if operator.operator().is_some() && found != expected {
+            witnesses.push(Witness {
+                checker: Checker::State,
+                subject: format!("{}/{}", operator.name, instance.index),
+                expected: told(expected),
+                observed: told(found),
+                at_ns: Some(run.length_ns),
+            });
+        }
+    }
+    witnesses
+}
+
 fn told(state: Option<u64>) -> String {
     state.map_or("no leader".to_string(), |digest| format!("state {digest:016x}"))
 }

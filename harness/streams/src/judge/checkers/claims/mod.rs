@@ -39,10 +39,23 @@ pub use transactions::late_timeout;
 /// decides which reason a run that is not covered gets, and which of two excuses for one output is
 /// recorded.
 pub fn excuses<'a>(case: &'a Comparison<'a>, without: Option<Excuse>) -> Excuses<'a> {
+    collect(case, without, intake::add)
+}
+
+/// What the strategies claim for the inputs as the sources have delivered them.
+pub fn claim_behind_intake(case: &Comparison, without: Option<Excuse>) -> Claimed {
+    claimed(case, &collect(case, without, |_, _| ()))
+}
+
+fn collect<'a>(
+    case: &'a Comparison<'a>,
+    without: Option<Excuse>,
+    add_intake: fn(&Comparison, &mut Excuses),
+) -> Excuses<'a> {
     let mut excuses = Excuses::new(case, standing(case), without);
     gave_up::add(case, &mut excuses);
     arrival::add(case, &mut excuses);
-    intake::add(case, &mut excuses);
+    add_intake(case, &mut excuses);
     redelivered::add(case, &mut excuses);
     failover::add(case, &mut excuses);
     failover::add_failed_checkpoints(case, &mut excuses);
