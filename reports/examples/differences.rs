@@ -1,5 +1,6 @@
-//! Compares two files of records run by run, and prints each field that differs, how often, and an
-//! example. Ends with code 1 if anything differs. `.ci/compare` uses it for two builds.
+//! Compares two files of records run by run. Prints each verdict that differs, and then each field
+//! that does, how often, and an example. Ends with code 1 if anything differs. `.ci/compare` uses it
+//! for two builds.
 
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
@@ -23,7 +24,12 @@ fn main() -> Result<ExitCode, Box<dyn Error>> {
     let mut differences = Differences::new();
     for name in &names {
         match (before.get(*name), after.get(*name)) {
-            (Some(before), Some(after)) => compare(name, "", before, after, &mut differences),
+            (Some(before), Some(after)) => {
+                if before["status"] != after["status"] {
+                    println!("{name}: {} -> {}", before["status"], after["status"]);
+                }
+                compare(name, "", before, after, &mut differences);
+            }
             (before, _) => {
                 let missing = if before.is_some() { "after" } else { "before" };
                 note(&mut differences, format!("run missing {missing}"), (*name).clone());

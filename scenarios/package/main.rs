@@ -20,5 +20,10 @@ fn main() -> ExitCode {
     #[cfg(all(feature = "models", target_os = "linux"))]
     let registry = aftermath_models::with_models(registry);
     let commit = Some(COMMIT).filter(|commit| !commit.is_empty());
-    aftermath::cli::main_with_commit(&registry, &templates::TEMPLATES, commit)
+    let run =
+        |registry: &_| aftermath::cli::main_with_commit(registry, &templates::TEMPLATES, commit);
+    #[cfg(feature = "saved-runs")]
+    return aftermath_saved_runs::around(registry, run);
+    #[cfg(not(feature = "saved-runs"))]
+    run(&registry)
 }

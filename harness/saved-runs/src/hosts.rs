@@ -1,0 +1,60 @@
+//! A backend that passes each request through the saved answers.
+
+use crate::answers::{Question, SavedAnswers};
+use aftermath_core::ClusterBackend;
+use aftermath_core::cluster::{ClusterSpec, Control};
+use aftermath_core::hosts::{Capabilities, Hosts, Request, Response, RunError};
+use aftermath_core::image::UsedImage;
+use aftermath_core::stopped::StopOutcome;
+use aftermath_core::workload::{Recorded, WorkloadPlan};
+use std::sync::Arc;
+
+/// One cluster or application, with the backend that really runs it.
+pub struct SavedHosts {
+    /// The description of the cluster as JSON, which is a part of every question.
+    spec: Vec<u8>,
+    real: Arc<dyn Hosts>,
+    answers: &'static SavedAnswers,
+}
+
+impl SavedHosts {
+    pub fn new(spec: ClusterSpec, backend: ClusterBackend, answers: &'static SavedAnswers) -> Self {
+        let json = serde_json::to_vec(&spec).expect("a cluster is plain data");
+        SavedHosts { spec: json, real: backend(spec), answers }
+    }
+}
+
+impl Hosts for SavedHosts {
+    fn execute(&self, request: &Request) -> Result<Response, RunError> {
+        let Request::Workload(plan) = request else { return self.real.execute(request) };
+        let question = Question::new("run", &self.spec, plan);
+        self.answers.run(&question, || self.real.record(plan)).map(Response::Workload)
+    }
+
+    fn record_reference(&self, plan: &WorkloadPlan) -> Result<Arc<Recorded>, RunError> {
+        let question = Question::new("reference", &self.spec, plan);
+        self.answers.reference(&question, || self.real.record_reference(plan))
+    }
+
+    /// The real check starts processes, to find out what this machine allows.
+    fn check(&self, request: &Request) -> Result<(), RunError> {
+        let question = Question::new("check", &self.spec, request);
+        self.answers.check(&question, || self.real.check(request))
+    }
+
+    fn self_test(&self, plan: &WorkloadPlan) -> Result<Vec<Control>, RunError> {
+        self.real.self_test(plan)
+    }
+
+    fn stop_at(&self, plan: &WorkloadPlan, at_ns: u64) -> Result<StopOutcome, RunError> {
+        self.real.stop_at(plan, at_ns)
+    }
+
+    fn images(&self) -> Vec<UsedImage> {
+        self.real.images()
+    }
+
+    fn capabilities(&self) -> Capabilities {
+        self.real.capabilities()
+    }
+}
