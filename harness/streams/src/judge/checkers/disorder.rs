@@ -50,12 +50,12 @@ fn forbidden_differences(
         return Vec::new();
     }
     let mut differences = Vec::new();
+    if !claim.gap {
+        let lost = surplus(&control, case.run, Checker::Lost);
+        differences.push((Checker::Lost, "lost output", lost));
+    }
     if claim.value == ValueClass::Same {
         differences.push((Checker::WrongValue, "wrong output", wrong(case.run, &control)));
-        if !claim.gap {
-            let lost = surplus(&control, case.run, Checker::Lost);
-            differences.push((Checker::Lost, "lost output", lost));
-        }
         if !claim.duplicates {
             let duplicated = surplus(case.run, &control, Checker::Duplicate);
             differences.push((Checker::Duplicate, "duplicated output", duplicated));
