@@ -3,7 +3,6 @@
 use super::*;
 use crate::support::text_of;
 use aftermath_runner::dataflow::drawn::drawn_case;
-use aftermath_scenario::config::Case;
 use std::collections::BTreeSet;
 
 const WINDOW: &str = r#"kind = "tumbling-window", from = "clicks", window = "50ms""#;
@@ -36,10 +35,6 @@ fn a_window_that_comes_again_with_another_value_breaks_the_run() {
 fn a_buggy_strategy_holds_only_where_its_outputs_are_those_of_the_honest_one() {
     let join = r#"kind = "join", from = ["clicks", "other"], window = "30ms" }
         operators.other = { kind = "source""#;
-    let distinct_outputs = |case: &Case, seed| {
-        let outputs = run_one(&case.config, seed, false).deliveries.into_iter();
-        BTreeSet::from_iter(outputs.map(|output| (output.semantic, output.payload)))
-    };
     for operator in [WINDOW, r#"kind = "sum", from = "clicks""#, join] {
         let honest = swarm("", operator);
         let buggy = swarm("plant = 'resend-one-too-late'", operator);
@@ -50,7 +45,17 @@ fn a_buggy_strategy_holds_only_where_its_outputs_are_those_of_the_honest_one() {
                     [honest_case, buggy_case].map(|case| drawn_case(case, seed));
                 let record = judge(&honest, &honest_case, seed);
                 assert_eq!(record.status, Status::Held, "{operator}: {record:?}");
-                if distinct_outputs(&honest_case, seed) != distinct_outputs(&buggy_case, seed) {
+                let [right, found] = [&honest_case, &buggy_case].map(|case| {
+                    let mut outputs = run_one(&case.config, seed, false).deliveries;
+                    // Upstream backup repeats some windows with a part of their inputs, and its
+                    // claim says so. Only the first result of each window is promised.
+                    if operator == WINDOW && case.config.uses("upstream-backup") {
+                        let mut seen = BTreeSet::new();
+                        outputs.retain(|output| seen.insert(output.semantic));
+                    }
+                    BTreeSet::from_iter(outputs.into_iter().map(|it| (it.semantic, it.payload)))
+                });
+                if right != found {
                     let record = judge(&buggy, &buggy_case, seed);
                     assert_eq!(record.status, Status::Broken, "{operator}: {record:?}");
                     broken += 1;
