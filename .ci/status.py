@@ -16,6 +16,8 @@ from dataclasses import astuple, dataclass, fields
 from datetime import UTC, datetime
 from pathlib import Path
 
+import changes
+
 ROOT = Path(__file__).resolve().parents[1]
 SCRIPTS = ["run", "wide", "bench"]
 # The results in the order in which their steps are due.
@@ -108,14 +110,12 @@ def registered_steps() -> set[tuple[str, str]]:
     return steps
 
 
-def has_same_code(commit: str) -> bool:
-    """Whether HEAD differs from the commit only in stored results. An unknown commit differs."""
-    command = ["git", "diff", "--quiet", commit, "HEAD", "--", ".", ":!.ci/*.tsv"]
-    return subprocess.run(command, cwd=ROOT, capture_output=True, check=False).returncode == 0
-
-
-def is_done(row: Row, size: str) -> bool:
-    return row.result == "green" and row.size in (size, "full") and has_same_code(row.commit)
+def is_due(row: Row, paths: changes.StepPaths, options: argparse.Namespace) -> bool:
+    if row.result != "green" or row.size not in (options.size, "full"):
+        return True
+    if options.release and row.version != version():
+        return True
+    return changes.is_affected(paths, row.commit, for_release=options.release)
 
 
 def by_urgency(rows: list[Row]) -> list[Row]:
@@ -127,7 +127,8 @@ def queue(options: argparse.Namespace) -> None:
     table = read(options.file)
     rows = [table.get((options.script, step), Row(options.script, step)) for step in options.steps]
     if not options.all:
-        rows = by_urgency([row for row in rows if not is_done(row, options.size)])
+        paths = changes.paths_of_steps(options.script)
+        rows = by_urgency([row for row in rows if is_due(row, paths[row.step], options)])
     for row in rows:
         print(row.step, row.seconds if row.size == options.size else UNKNOWN_SECONDS[options.size])
 
@@ -250,6 +251,7 @@ def main() -> None:
     for name in ["queue", "store"]:
         parsers[name].add_argument("--size", choices=UNKNOWN_SECONDS, required=True)
     parsers["queue"].add_argument("--all", action="store_true", help="all, in the given order")
+    parsers["queue"].add_argument("--release", action="store_true", help="what a release needs")
     parsers["queue"].add_argument("steps", nargs="+")
     parsers["store"].add_argument("--result", choices=["red", "green"], required=True)
     parsers["store"].add_argument("--commit", required=True)

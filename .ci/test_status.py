@@ -7,6 +7,7 @@ import tempfile
 import unittest
 from pathlib import Path
 
+import changes
 import status
 
 HERE = Path(__file__).resolve().parent
@@ -28,15 +29,23 @@ step_partly() {
     echo "variables: [${CARGO_TARGET_DIR:-}${AFTERMATH:-}${AFTERMATH_BLESS:-}]"
 }
 """
+STEPS_WITH_PATHS = """
+unaffected_by docs/ '!docs/shared.md' '*.txt'
+step plain "reads one page"; step_plain() { true; }
+step reader "reads two pages"; affected_by docs/read.md; step_reader() { true; }
+step install "is an installation"; installation '*Cargo.toml'; step_install() { true; }
+"""
 
 
 class Repository(unittest.TestCase):
+    """Sets the repository up. The classes below have the tests."""
+
     def setUp(self):
         folder = tempfile.TemporaryDirectory()
         self.addCleanup(folder.cleanup)
         self.root = Path(folder.name)
         (self.root / ".ci").mkdir()
-        for name in ["steps", "stored-runs", "status.py"]:
+        for name in ["steps", "stored-runs", "status.py", "changes.py"]:
             shutil.copy(HERE / name, self.root / ".ci")
         for script, steps in [("run", ""), ("bench", ""), ("wide", STEPS)]:
             self.write(f".ci/{script}", SCRIPT.format(steps=steps)).chmod(0o755)
@@ -48,6 +57,7 @@ class Repository(unittest.TestCase):
         self.commit()
 
     def write(self, name, text):
+        (self.root / name).parent.mkdir(parents=True, exist_ok=True)
         (self.root / name).write_text(text)
         return self.root / name
 
@@ -71,6 +81,12 @@ class Repository(unittest.TestCase):
         lines = self.command(".ci/wide", *arguments, code=code).splitlines()
         return [line.split()[1].rstrip(":") for line in lines if ": exit code" in line]
 
+    def use_steps(self, steps):
+        self.write(".ci/wide", SCRIPT.format(steps=steps))
+        self.commit()
+
+
+class StoredResults(Repository):
     def test_each_result_is_stored_with_its_commit(self):
         self.write("other", "")
         commit = self.commit()
@@ -126,8 +142,7 @@ class Repository(unittest.TestCase):
         # The first run has `early`, and goes on only when the second has run a later step.
         wait = "until [ -f ../results/partly.log ]; do sleep 0.1; done"
         steps = STEPS.replace("[ -f fixed ]", f"echo waiting; {wait}; false")
-        self.write(".ci/wide", SCRIPT.format(steps=steps))
-        self.commit()
+        self.use_steps(steps)
         command = [".ci/wide", "early"]
         pipes = {"stdout": subprocess.PIPE, "stderr": subprocess.STDOUT}
         with subprocess.Popen(command, cwd=self.root, text=True, **pipes) as first:
@@ -169,6 +184,59 @@ class Repository(unittest.TestCase):
             line = f"test result: ok. {passed} passed; 0 failed; 12 ignored"
             self.command(HERE / "count-tests", "echo", line, code=code)
         self.command(HERE / "count-tests", "sh", "-c", f"echo '{line}'; exit 101", code=101)
+
+
+class DueSteps(Repository):
+    def setUp(self):
+        super().setUp()
+        self.use_steps(STEPS_WITH_PATHS)
+        self.steps_run(code=0)
+
+    def due_after(self, path, *arguments):
+        self.write(path, "changed")
+        self.commit()
+        return set(self.steps_run(*arguments, code=0))
+
+    def test_a_change_makes_the_steps_due_that_it_can_affect(self):
+        self.assertEqual(self.due_after("docs/deep/other.md"), set())
+        self.assertEqual(self.due_after("docs/read.md"), {"reader"})
+        self.assertEqual(self.due_after("docs/shared.md"), {"plain", "reader"})
+        self.assertEqual(self.due_after("new/Cargo.toml"), {"plain", "reader", "install"})
+
+    def test_a_file_that_moves_out_of_sight_is_a_change(self):
+        self.command("git", "mv", "answer", "answer.txt")
+        self.assertEqual(self.due_after("docs/other.md"), {"plain", "reader"})
+
+    def test_a_release_needs_the_installations(self):
+        self.assertEqual(self.due_after("new/lib.rs"), {"plain", "reader"})
+        self.assertEqual(self.steps_run("--release", code=0), ["install"])
+        self.assertEqual(self.due_after("docs/other.md", "--release"), set())
+
+
+class PathsOfOurSteps(unittest.TestCase):
+    steps = changes.paths_of_steps("wide")
+
+    def due_after(self, path):
+        return {name for name, paths in self.steps.items() if paths.is_affected_by(path)}
+
+    def test_a_page_makes_only_its_readers_due(self):
+        self.assertEqual(self.due_after("docs/tutorial.md"), {"manual", "release-tests"})
+        self.assertIn("job-libraries", self.due_after("docs/job-libraries.md"))
+
+    def test_a_new_crate_makes_all_steps_due_and_its_code_all_but_the_installations(self):
+        self.assertEqual(self.due_after("harness/new/Cargo.toml"), set(self.steps))
+        others = {name for name, paths in self.steps.items() if not paths.installation_paths}
+        self.assertEqual(self.due_after("harness/new/src/lib.rs"), others)
+
+    def test_each_path_that_makes_a_step_due_exists(self):
+        # After a file has moved, its old path would silently make nothing due.
+        files = subprocess.check_output(["git", "ls-files"], cwd=HERE.parent, text=True).splitlines()
+        patterns = set()
+        for paths in self.steps.values():
+            patterns.update(paths.installation_paths)
+            patterns.update(rule[1:] for rule in paths.unaffected_by if rule.startswith("!"))
+        for pattern in patterns:
+            self.assertTrue(any(changes.matches(file, pattern) for file in files), pattern)
 
 
 if __name__ == "__main__":
