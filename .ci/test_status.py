@@ -8,6 +8,7 @@ import unittest
 from pathlib import Path
 
 import changes
+import members
 import status
 
 HERE = Path(__file__).resolve().parent
@@ -35,6 +36,14 @@ step plain "reads one page"; step_plain() { true; }
 step reader "reads two pages"; affected_by docs/read.md; step_reader() { true; }
 step install "is an installation"; installation '*Cargo.toml'; step_install() { true; }
 """
+STEPS_WITH_MEMBERS = """
+step long "has three members"
+step_long() {
+    rotate 1 a "b c" d
+    for member in "${members[@]}"; do echo "ran: $member"; done
+    if has_member "b c"; then grep --quiet right answer; fi
+}
+"""
 
 
 class Repository(unittest.TestCase):
@@ -45,7 +54,7 @@ class Repository(unittest.TestCase):
         self.addCleanup(folder.cleanup)
         self.root = Path(folder.name)
         (self.root / ".ci").mkdir()
-        for name in ["steps", "stored-runs", "status.py", "changes.py"]:
+        for name in ["steps", "stored-runs", "status.py", "changes.py", "members.py"]:
             shutil.copy(HERE / name, self.root / ".ci")
         for script, steps in [("run", ""), ("bench", ""), ("wide", STEPS)]:
             self.write(f".ci/{script}", SCRIPT.format(steps=steps)).chmod(0o755)
@@ -211,6 +220,64 @@ class DueSteps(Repository):
         self.assertEqual(self.due_after("new/lib.rs"), {"plain", "reader"})
         self.assertEqual(self.steps_run("--release", code=0), ["install"])
         self.assertEqual(self.due_after("docs/other.md", "--release"), set())
+
+
+class Rotation(Repository):
+    def setUp(self):
+        super().setUp()
+        self.use_steps(STEPS_WITH_MEMBERS)
+
+    def members_run(self, *arguments, code=0):
+        lines = self.command(".ci/wide", *arguments, code=code).splitlines()
+        return [line.removeprefix("ran: ") for line in lines if line.startswith("ran: ")]
+
+    def answer(self, text):
+        self.write("answer", text)
+        self.commit()
+
+    def test_short_runs_take_turns_and_the_row_names_the_member(self):
+        self.assertEqual(self.members_run("long"), ["a"])
+        self.assertEqual(self.members_run("long"), ["b c"])
+        self.assertEqual(self.row("long").note, "1 of 3 members: b c.")
+        self.assertEqual(self.members_run("long", "--full"), ["a", "b c", "d"])
+        self.assertEqual(self.members_run("long"), ["a"])
+
+    def test_a_step_stays_red_until_the_members_of_its_red_run_pass(self):
+        self.answer("wrong")
+        self.members_run("long", "--all-members", code=1)
+        self.assertEqual(self.members_run("long", "--member", "d"), ["d"])
+        self.assertEqual(self.row("long").result, "red")
+        self.answer("right")
+        self.assertEqual(self.members_run(), ["a", "b c"])
+        self.assertEqual(self.row("long").result, "green")
+
+    def test_a_mistyped_member_gets_the_list_and_stores_nothing(self):
+        self.assertIn("  b c\n", self.command(".ci/wide", "long", "--member", "b", code=2))
+        self.assertEqual(status.read(self.root / ".ci/status.tsv"), {})
+
+    def test_a_release_needs_every_member_in_its_version(self):
+        release = ["python3", "-B", ".ci/status.py", "release"]
+        self.members_run("--all-members")
+        self.write("Cargo.toml", 'version = "0.1.6"\n')
+        self.commit()
+        self.assertEqual(self.members_run(), ["a"])
+        self.assertIn("2 of 3 members", self.command(*release, code=1))
+        self.assertEqual(self.members_run("--release"), ["b c", "d"])
+        self.command(*release)
+
+    def test_the_sum_has_the_mean_member_and_no_installation(self):
+        self.use_steps(STEPS_WITH_MEMBERS + STEPS_WITH_PATHS)
+        rows = [status.Row("wide", "reader")]
+        for step, cpu_seconds in [("long", 30), ("plain", 1000), ("install", 500)]:
+            rows.append(status.Row("wide", step, "green", "short", cpu_seconds=cpu_seconds))
+        with status.editing(self.root / ".ci/status.tsv") as table:
+            table.update({(row.script, row.step): row for row in rows})
+        times = {"a": 10, "b c": 30, "d": 0}
+        stored = [members.Member("long", name, cpu_seconds=times[name]) for name in times]
+        members.write(self.root / ".ci/members.tsv", stored)
+        printed = self.command("python3", "-B", ".ci/status.py", "show")
+        self.assertIn("take 1,020 CPU s", printed)
+        self.assertIn("no short time: 1.", printed)
 
 
 class PathsOfOurSteps(unittest.TestCase):
