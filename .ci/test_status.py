@@ -161,6 +161,24 @@ class StoredResults(Repository):
             first.communicate()
         self.assertEqual(first.returncode, 1)
 
+    def test_a_step_in_real_time_waits_until_the_step_of_another_run_has_ended(self):
+        self.use_steps("""
+            step busy "works until it is told to end"
+            step_busy() { echo working; until [ -f ../end ]; do sleep 0.1; done; touch ../ended; }
+            step timed "has deadlines"; in_real_time
+            step_timed() { [ -f ../ended ]; }
+        """)
+        pipes = {"cwd": self.root, "text": True, "stdout": subprocess.PIPE}
+        with subprocess.Popen([".ci/wide", "busy"], **pipes) as busy:
+            self.assertIn("working\n", busy.stdout)
+            with subprocess.Popen([".ci/wide", "timed"], **pipes) as timed:
+                first_line = timed.stdout.readline()
+                self.write("target/wide/end", "")
+                timed.communicate()
+            busy.communicate()
+        self.assertIn("Waiting for another run", first_line)
+        self.assertEqual((busy.returncode, timed.returncode), (0, 0))
+
     def test_due_takes_the_red_steps_and_then_the_stalest_that_fit(self):
         rows = [
             status.Row("wide", "seeded", "green", "short", ended="2026-02-01T00:00Z", seconds=5),
