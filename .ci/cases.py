@@ -2,6 +2,7 @@
 
     cases.py FILE every-run    the cases whose expectations apply to each run
     cases.py FILE some-runs    the cases that expect something of the runs together
+    cases.py FILE all          both kinds
 """
 
 import argparse
@@ -20,12 +21,12 @@ def needs_several_runs(table: dict[str, Any]) -> bool:
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("file", type=Path)
-    parser.add_argument("group", choices=["every-run", "some-runs"])
+    parser.add_argument("group", choices=["every-run", "some-runs", "all"])
     options = parser.parse_args()
     scenario = tomllib.loads(options.file.read_text())
     for case in scenario["case"]:
         is_several = needs_several_runs(scenario) or needs_several_runs(case)
-        if is_several == (options.group == "some-runs"):
+        if options.group == "all" or is_several == (options.group == "some-runs"):
             print(f"--case={case['name']}")
 
 

@@ -1,11 +1,12 @@
 #!/usr/bin/env bash
-# Usage: tests/limits/histories.sh PROGRAM [histories|protocol]
+# Usage: tests/limits/histories.sh PROGRAM [histories|protocol|--list]
 # Tries the large limits of histories and of the protocols of clients and consumers, just below and
 # just above, with 4 GiB of address space. Needs a release build, Python 3, user namespaces and
 # 1 GiB in $TMPDIR.
 set -euo pipefail
 program=$(realpath "${1:?usage: $0 PROGRAM [histories|protocol]}")
 part=${2:-all}
+[ "$part" != --list ] || { printf '%s\n' histories protocol && exit; }
 [[ $part =~ ^(all|histories|protocol)$ ]] || { echo "error: no part is named $part" >&2 && exit 2; }
 work=$(mktemp --directory)
 trap 'rm -rf "$work"' EXIT

@@ -1,10 +1,11 @@
 #!/usr/bin/env bash
-# Usage: tests/limits/simulation.sh PROGRAM [PART...]
+# Usage: tests/limits/simulation.sh PROGRAM [PART...|--list]
 # Tries the limits of a simulated run just below and just above, with 4 GiB of address space, and
 # prints the peak memory and CPU time of each command. Needs a release build and GNU time.
 set -euo pipefail
 program=$(realpath "${1:?usage: $0 PROGRAM [PART...]}")
 all=(replays outputs edges bursts numbering messages state logs length rows jobs observers)
+[ "${2:-}" != --list ] || { printf '%s\n' "${all[@]}" && exit; }
 parts=("${@:2}")
 [ ${#parts[@]} -gt 0 ] || parts=("${all[@]}")
 for part in "${parts[@]}"; do

@@ -1,9 +1,10 @@
 #!/usr/bin/env bash
-# Usage: tests/limits/tables.sh PROGRAM
+# Usage: tests/limits/tables.sh PROGRAM [all|--list]
 # Tries the limits of `compare` and of recorded input, just below and just above, with 4 GiB of
 # address space. Needs a release build, Python 3, GNU time and 4 GiB in $TMPDIR.
 set -euo pipefail
 program=$(realpath "${1:?usage: $0 PROGRAM}")
+[ "${2:-}" != --list ] || { echo all && exit; }
 work=$(mktemp --directory)
 trap 'rm -rf "$work"' EXIT
 cd "$work"

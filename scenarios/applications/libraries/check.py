@@ -143,10 +143,19 @@ def check_row(aftermath: str, row: Row, out: Path) -> list[str]:
     return [f"{row.name}: {problem}" for problem in problems]
 
 
-def repeat_kills(page: str) -> list[str]:
-    """Runs each `kill.py` of the page. Its comment has the calls or rows of each job."""
-    problems = []
+def read_kills(page: str) -> dict[str, list[tuple[str, str]]]:
+    """Each `kill.py` of the page with its comment, under names such as "celery kills"."""
+    kills: dict[str, list[tuple[str, str]]] = {}
     for command, expected in re.findall(r"^(.*/kill\.py .*?) +# (.*)$", page, re.MULTILINE):
+        library = command.removeprefix("./kill.py ").partition("/")[0]
+        kills.setdefault(f"{library} kills", []).append((command, expected))
+    return kills
+
+
+def repeat_kills(kills: list[tuple[str, str]]) -> list[str]:
+    """Runs each command. Its comment has the calls or rows of each job."""
+    problems = []
+    for command, expected in kills:
         result = subprocess.run(shlex.split(command), cwd=HERE, capture_output=True, check=False)
         calls = result.stdout.decode().rpartition(":")[2].strip()
         print(f"{command}: {calls}")
@@ -161,14 +170,27 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("aftermath", help="the program")
     parser.add_argument("out", type=Path, help="the folder for the results")
+    parser.add_argument("parts", nargs="*", help="the rows and kills to check; default: all")
+    parser.add_argument("--list", action="store_true", help="print the names of the parts")
     options = parser.parse_args()
     page = PAGE.read_text()
     rows = read_rows(page)
+    kills = read_kills(page)
+    names = [row.name for row in rows] + list(kills)
+    if options.list:
+        print("\n".join(names))
+        return
+    parts = options.parts or names
+    if unknown := set(parts) - set(names):
+        parser.error(f"no part is named {min(unknown)}; see --list")
     swept = {row.scenario for row in rows}
     problems = [f"{path} has no row" for path in HERE.glob("*/*.toml") if path not in swept]
     for row in rows:
-        problems += check_row(options.aftermath, row, options.out)
-    problems += repeat_kills(page)
+        if row.name in parts:
+            problems += check_row(options.aftermath, row, options.out)
+    for name, commands in kills.items():
+        if name in parts:
+            problems += repeat_kills(commands)
     if problems:
         sys.exit("\n".join(f"error: {problem}" for problem in problems))
 

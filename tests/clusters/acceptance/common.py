@@ -25,6 +25,10 @@ def seeds_option(numbers):
 
 
 def chosen(table):
+    """The entries that the command line names, or all. With `--list`, prints their names and exits."""
+    if sys.argv[3:] == ["--list"]:
+        print("\n".join(table))
+        sys.exit()
     return [(name, table[name]) for name in sys.argv[3:] or table]
 
 
