@@ -102,24 +102,6 @@ const OF_CAMPAIGNS: &[&str] = &["campaign.lock", "failures/"];
 
 #[test]
 #[ignore = "gate"]
-fn the_number_of_threads_changes_nothing() {
-    let scratch = Scratch::new("campaign-jobs");
-    let (path, one) = whole();
-    let four = scratch.at("four");
-    let ran = campaign(path, &four, &["--jobs", "4"]).exits(1);
-    assert!(ran.stdout.contains("mean recovery.r2"), "{}", ran.stdout);
-    same(one, &four, &[]);
-    let records = load::read_records(&Path::new(one).join("records.jsonl")).expect("records");
-    assert_eq!(records.len(), RUNS);
-    // A second call finds all runs finished: it runs none and changes no file.
-    let again = campaign(path, &four, &[]).exits(1);
-    assert!(again.stdout.contains(&format!("{RUNS} runs, {RUNS} of them done before")));
-    assert!(!again.stdout.contains("in this session"), "{}", again.stdout);
-    same(one, &four, &[]);
-}
-
-#[test]
-#[ignore = "gate"]
 fn joined_parts_give_the_report_of_the_whole_campaign() {
     let scratch = Scratch::new("campaign-parts");
     let (path, whole) = whole();
@@ -160,34 +142,6 @@ fn joined_parts_give_the_report_of_the_whole_campaign() {
     let halves = ["b", "a"].map(|n| scratch.write(n, halves[usize::from(n == "a")]));
     let [b, a] = halves;
     joined("of-halves", &[b.clone(), a.clone(), b, shards[1].clone(), records, a]);
-}
-
-#[test]
-#[ignore = "gate"]
-fn joined_shards_show_the_same_typical_and_broken_runs_of_many_seeds() {
-    let scratch = Scratch::new("campaign-pictures");
-    // Few runs are broken, so some of the first six are beyond the candidates for a typical run.
-    let fault = r#"
-        [[fault]]
-        machine-loss = { node = "count" }
-        at = { between = ["60ms", "200ms"] }
-        [expect]
-        "recovery.detect" = { max = "29ms" }
-    "#;
-    let path = scratch.write("many.toml", format!("strategies = ['amnesia']\n{SMALL}{fault}"));
-    let [whole, odd, even] = ["1/1", "1/2", "2/2"].map(|shard| {
-        let out = scratch.at(&shard.replace('/', "-of-"));
-        let options = ["--seeds", "5..65", "--shrink", "0", "--shard", shard, "--out", &out];
-        aftermath(&[&["campaign", &path], &options[..]].concat()).exits(1);
-        out
-    });
-    let timelines =
-        load::read_timelines(&Path::new(&whole).join("stories.jsonl")).expect("stories");
-    assert!(timelines.iter().any(|timeline| timeline.run.seed >= 25));
-    let [odd, even] = [odd, even].map(|shard| format!("{shard}/records.jsonl"));
-    let joined = scratch.at("joined");
-    aftermath(&["report", &even, &odd, "--out", &joined]).exits(0);
-    same(&whole, &joined, OF_CAMPAIGNS);
 }
 
 #[test]
@@ -263,99 +217,6 @@ fn a_killed_campaign_continues_and_ends_with_the_same_bytes() {
     let ran = campaign(path, &out, &["--jobs", "3"]).exits(1);
     assert!(!ran.stdout.contains(", 0 of them done before"), "{}", ran.stdout);
     same(whole, &out, &[]);
-}
-
-#[test]
-#[ignore = "gate"]
-fn a_torn_last_line_is_removed_and_its_run_repeated() {
-    let scratch = Scratch::new("campaign-torn");
-    let (path, whole) = whole();
-    let out = scratch.at("out");
-    let text = std::fs::read_to_string(format!("{whole}/records.jsonl")).expect("records");
-    let lines: Vec<&str> = text.lines().collect();
-    // Threads finish runs in any order.
-    let mut torn: String = [0, 9, 4, 7].iter().map(|n| format!("{}\n", lines[*n])).collect();
-    torn += &lines[12][..lines[12].len() / 2];
-    std::fs::create_dir(&out).expect("the folder can be created");
-    std::fs::copy(format!("{whole}/campaign.lock"), format!("{out}/campaign.lock"))
-        .expect("a copy");
-    std::fs::write(format!("{out}/records.jsonl"), torn).expect("the file can be written");
-    // A temporary file of a report, as a killed program leaves it.
-    std::fs::write(format!("{out}/.records.jsonl.1.tmp"), "half").expect("the file can be written");
-    let ran = campaign(path, &out, &[]).exits(1);
-    assert!(ran.stdout.contains(&format!("{RUNS} runs, 3 of them done before")), "{}", ran.stdout);
-    same(whole, &out, &[]);
-    // Only the last line can be torn by a kill. A broken line in the middle is an error.
-    std::fs::write(format!("{out}/records.jsonl"), format!("{}\nhalf\n", lines[0]))
-        .expect("the file can be written");
-    campaign(path, &out, &[]).exits(2).complains("records.jsonl:2").complains("delete that line");
-    std::fs::write(format!("{out}/records.jsonl"), b"\xff\n").expect("the file can be written");
-    campaign(path, &out, &[]).exits(2).complains("records.jsonl:1").complains("delete that line");
-}
-
-#[test]
-#[ignore = "gate"]
-fn a_folder_of_another_campaign_is_refused_with_the_difference() {
-    let scratch = Scratch::new("campaign-refused");
-    let path = scenario(&scratch);
-    let out = scratch.at("out");
-    campaign(&path, &out, &[]).exits(1);
-    let before = files_of_all(&out);
-    let seeds = aftermath(&["campaign", &path, "--seeds", "0..7", "--out", &out]).exits(2);
-    seeds.complains("seeds of small: 0..6 stored, 0..7 now").complains("another --out");
-    campaign(&path, &out, &["--shard", "1/2"]).exits(2).complains("shard: 1/1 stored, 1/2 now");
-    campaign(&path, &out, &["--strategy", "amnesia"]).exits(2).complains("cases of small");
-    campaign(&path, &out, &["--world", "both"]).exits(2).complains("world of small");
-    scratch.write("small.toml", format!("{SMALL}{CASES}").replace("\"60ms\"", "\"61ms\""));
-    campaign(&path, &out, &[]).exits(2).complains("content of small");
-    assert!(files_of_all(&out) == before, "no file was changed");
-    // Another build may have another strategy under the same name.
-    scenario(&scratch);
-    let plan = format!("{out}/campaign.lock");
-    let text = std::fs::read_to_string(&plan).expect("the file exists");
-    let (head, rest) = text.split_once("\"build\":\"").expect("the build is named");
-    std::fs::write(&plan, format!("{head}\"build\":\"another {rest}"))
-        .expect("the file can be written");
-    campaign(&path, &out, &[]).exits(2).complains("another build").complains("another --out");
-    // A campaign must not continue in a folder that `aftermath run` wrote.
-    scenario(&scratch);
-    let other = scratch.at("other");
-    aftermath(&["run", &path, "--seeds", "0..1", "--out", &other]).exits(1);
-    campaign(&path, &other, &[]).exits(2).complains("contains unrelated records");
-    assert!(!Path::new(&other).join("campaign.lock").exists(), "no lock is left");
-    // A damaged lock, and the files of an earlier version, whose lock was empty.
-    scratch.write("out/campaign.lock", "{\"shard\":");
-    let ran = campaign(&path, &out, &[]).exits(2);
-    ran.complains("campaign.lock: EOF").complains("choose another --out, or delete the folder");
-    std::fs::create_dir(scratch.at("earlier")).expect("the folder can be created");
-    for (file, text) in [("campaign.json", "{}"), ("journal.jsonl", "{}\n"), ("campaign.lock", "")]
-    {
-        scratch.write(&format!("earlier/{file}"), text);
-    }
-    campaign(&path, &scratch.at("earlier"), &[]).exits(2).complains("contains unrelated records");
-}
-
-#[test]
-#[ignore = "gate"]
-fn records_without_their_first_line_are_still_judged() {
-    let scratch = Scratch::new("campaign-headless");
-    let (path, whole) = whole();
-    let out = scratch.at("out");
-    let ran = campaign(path, &out, &["--time-limit", "0s"]).exits(4);
-    ran.complains("run the same command to resume");
-    std::fs::write(format!("{out}/records.jsonl"), "").expect("the file can be written");
-    campaign(path, &out, &[]).exits(1);
-    same(whole, &out, &[]);
-    let records = format!("{out}/records.jsonl");
-    let text = std::fs::read_to_string(&records).expect("records");
-    let (head, runs) = text.split_once('\n').expect("a head");
-    std::fs::write(&records, runs).expect("the file can be written");
-    campaign(path, &out, &[]).exits(1);
-    same(whole, &out, &[]);
-    let other = head.replacen("\"seeds\":[0,6]", "\"seeds\":[0,7]", 1);
-    std::fs::write(&records, format!("{other}\n{runs}")).expect("the file can be written");
-    let ran = campaign(path, &out, &[]).exits(2);
-    ran.complains("seeds of small: 0..7 stored, 0..6 now");
 }
 
 #[test]
@@ -515,4 +376,161 @@ fn a_folder_that_is_removed_ends_the_campaign() {
     let stderr = String::from_utf8(ended.stderr).expect("the output is UTF-8");
     assert_eq!(ended.status.code(), Some(2), "{stderr}");
     assert!(stderr.contains("records.jsonl has been removed"), "{stderr}");
+}
+
+mod wide {
+    use super::*;
+
+    #[test]
+    #[ignore = "wide"]
+    fn a_folder_of_another_campaign_is_refused_with_the_difference() {
+        let scratch = Scratch::new("campaign-refused");
+        let path = scenario(&scratch);
+        let out = scratch.at("out");
+        campaign(&path, &out, &[]).exits(1);
+        let before = files_of_all(&out);
+        let seeds = aftermath(&["campaign", &path, "--seeds", "0..7", "--out", &out]).exits(2);
+        seeds.complains("seeds of small: 0..6 stored, 0..7 now").complains("another --out");
+        campaign(&path, &out, &["--shard", "1/2"]).exits(2).complains("shard: 1/1 stored, 1/2 now");
+        campaign(&path, &out, &["--strategy", "amnesia"]).exits(2).complains("cases of small");
+        campaign(&path, &out, &["--world", "both"]).exits(2).complains("world of small");
+        scratch.write("small.toml", format!("{SMALL}{CASES}").replace("\"60ms\"", "\"61ms\""));
+        campaign(&path, &out, &[]).exits(2).complains("content of small");
+        assert!(files_of_all(&out) == before, "no file was changed");
+        // Another build may have another strategy under the same name.
+        scenario(&scratch);
+        let plan = format!("{out}/campaign.lock");
+        let text = std::fs::read_to_string(&plan).expect("the file exists");
+        let (head, rest) = text.split_once("\"build\":\"").expect("the build is named");
+        std::fs::write(&plan, format!("{head}\"build\":\"another {rest}"))
+            .expect("the file can be written");
+        campaign(&path, &out, &[]).exits(2).complains("another build").complains("another --out");
+        // A campaign must not continue in a folder that `aftermath run` wrote.
+        scenario(&scratch);
+        let other = scratch.at("other");
+        aftermath(&["run", &path, "--seeds", "0..1", "--out", &other]).exits(1);
+        campaign(&path, &other, &[]).exits(2).complains("contains unrelated records");
+        assert!(!Path::new(&other).join("campaign.lock").exists(), "no lock is left");
+        // A damaged lock, and the files of an earlier version, whose lock was empty.
+        scratch.write("out/campaign.lock", "{\"shard\":");
+        let ran = campaign(&path, &out, &[]).exits(2);
+        ran.complains("campaign.lock: EOF").complains("choose another --out, or delete the folder");
+        std::fs::create_dir(scratch.at("earlier")).expect("the folder can be created");
+        for (file, text) in
+            [("campaign.json", "{}"), ("journal.jsonl", "{}\n"), ("campaign.lock", "")]
+        {
+            scratch.write(&format!("earlier/{file}"), text);
+        }
+        campaign(&path, &scratch.at("earlier"), &[])
+            .exits(2)
+            .complains("contains unrelated records");
+    }
+
+    #[test]
+    #[ignore = "wide"]
+    fn a_torn_last_line_is_removed_and_its_run_repeated() {
+        let scratch = Scratch::new("campaign-torn");
+        let (path, whole) = whole();
+        let out = scratch.at("out");
+        let text = std::fs::read_to_string(format!("{whole}/records.jsonl")).expect("records");
+        let lines: Vec<&str> = text.lines().collect();
+        // Threads finish runs in any order.
+        let mut torn: String = [0, 9, 4, 7].iter().map(|n| format!("{}\n", lines[*n])).collect();
+        torn += &lines[12][..lines[12].len() / 2];
+        std::fs::create_dir(&out).expect("the folder can be created");
+        std::fs::copy(format!("{whole}/campaign.lock"), format!("{out}/campaign.lock"))
+            .expect("a copy");
+        std::fs::write(format!("{out}/records.jsonl"), torn).expect("the file can be written");
+        // A temporary file of a report, as a killed program leaves it.
+        std::fs::write(format!("{out}/.records.jsonl.1.tmp"), "half")
+            .expect("the file can be written");
+        let ran = campaign(path, &out, &[]).exits(1);
+        assert!(
+            ran.stdout.contains(&format!("{RUNS} runs, 3 of them done before")),
+            "{}",
+            ran.stdout
+        );
+        same(whole, &out, &[]);
+        // Only the last line can be torn by a kill. A broken line in the middle is an error.
+        std::fs::write(format!("{out}/records.jsonl"), format!("{}\nhalf\n", lines[0]))
+            .expect("the file can be written");
+        campaign(path, &out, &[])
+            .exits(2)
+            .complains("records.jsonl:2")
+            .complains("delete that line");
+        std::fs::write(format!("{out}/records.jsonl"), b"\xff\n").expect("the file can be written");
+        campaign(path, &out, &[])
+            .exits(2)
+            .complains("records.jsonl:1")
+            .complains("delete that line");
+    }
+
+    #[test]
+    #[ignore = "wide"]
+    fn records_without_their_first_line_are_still_judged() {
+        let scratch = Scratch::new("campaign-headless");
+        let (path, whole) = whole();
+        let out = scratch.at("out");
+        let ran = campaign(path, &out, &["--time-limit", "0s"]).exits(4);
+        ran.complains("run the same command to resume");
+        std::fs::write(format!("{out}/records.jsonl"), "").expect("the file can be written");
+        campaign(path, &out, &[]).exits(1);
+        same(whole, &out, &[]);
+        let records = format!("{out}/records.jsonl");
+        let text = std::fs::read_to_string(&records).expect("records");
+        let (head, runs) = text.split_once('\n').expect("a head");
+        std::fs::write(&records, runs).expect("the file can be written");
+        campaign(path, &out, &[]).exits(1);
+        same(whole, &out, &[]);
+        let other = head.replacen("\"seeds\":[0,6]", "\"seeds\":[0,7]", 1);
+        std::fs::write(&records, format!("{other}\n{runs}")).expect("the file can be written");
+        let ran = campaign(path, &out, &[]).exits(2);
+        ran.complains("seeds of small: 0..7 stored, 0..6 now");
+    }
+
+    #[test]
+    #[ignore = "wide"]
+    fn joined_shards_show_the_same_typical_and_broken_runs_of_many_seeds() {
+        let scratch = Scratch::new("campaign-pictures");
+        // Few runs are broken, so some of the first six are beyond the candidates for a typical run.
+        let fault = r#"
+        [[fault]]
+        machine-loss = { node = "count" }
+        at = { between = ["60ms", "200ms"] }
+        [expect]
+        "recovery.detect" = { max = "29ms" }
+    "#;
+        let path = scratch.write("many.toml", format!("strategies = ['amnesia']\n{SMALL}{fault}"));
+        let [whole, odd, even] = ["1/1", "1/2", "2/2"].map(|shard| {
+            let out = scratch.at(&shard.replace('/', "-of-"));
+            let options = ["--seeds", "5..65", "--shrink", "0", "--shard", shard, "--out", &out];
+            aftermath(&[&["campaign", &path], &options[..]].concat()).exits(1);
+            out
+        });
+        let timelines =
+            load::read_timelines(&Path::new(&whole).join("stories.jsonl")).expect("stories");
+        assert!(timelines.iter().any(|timeline| timeline.run.seed >= 25));
+        let [odd, even] = [odd, even].map(|shard| format!("{shard}/records.jsonl"));
+        let joined = scratch.at("joined");
+        aftermath(&["report", &even, &odd, "--out", &joined]).exits(0);
+        same(&whole, &joined, OF_CAMPAIGNS);
+    }
+
+    #[test]
+    #[ignore = "wide"]
+    fn the_number_of_threads_changes_nothing() {
+        let scratch = Scratch::new("campaign-jobs");
+        let (path, one) = whole();
+        let four = scratch.at("four");
+        let ran = campaign(path, &four, &["--jobs", "4"]).exits(1);
+        assert!(ran.stdout.contains("mean recovery.r2"), "{}", ran.stdout);
+        same(one, &four, &[]);
+        let records = load::read_records(&Path::new(one).join("records.jsonl")).expect("records");
+        assert_eq!(records.len(), RUNS);
+        // A second call finds all runs finished: it runs none and changes no file.
+        let again = campaign(path, &four, &[]).exits(1);
+        assert!(again.stdout.contains(&format!("{RUNS} runs, {RUNS} of them done before")));
+        assert!(!again.stdout.contains("in this session"), "{}", again.stdout);
+        same(one, &four, &[]);
+    }
 }

@@ -91,13 +91,6 @@ fn the_redelivery_template_is_exactly_once_only_with_deduplication() {
 }
 
 #[test]
-#[ignore = "gate"]
-fn the_tradeoff_template_runs() {
-    let ran = init_and_run(&Scratch::new("init-tradeoff"), &["init", "tradeoff"]).exits(0);
-    assert!(ran.stdout.contains("timing.interval=250ms"), "{}", ran.stdout);
-}
-
-#[test]
 #[cfg(unix)]
 fn the_strategy_template_is_the_tested_crate_and_depends_on_this_checkout() {
     let scratch = Scratch::new("init-strategy");
@@ -245,4 +238,15 @@ fn the_service_is_its_own_workspace_only_inside_another() {
     let inside = manifest(&top, "crates/inside", &[]);
     fs::remove_dir_all(top).unwrap();
     assert!(!alone.contains_key("workspace") && inside.contains_key("workspace"));
+}
+
+mod wide {
+    use super::*;
+
+    #[test]
+    #[ignore = "wide"]
+    fn the_tradeoff_template_runs() {
+        let ran = init_and_run(&Scratch::new("init-tradeoff"), &["init", "tradeoff"]).exits(0);
+        assert!(ran.stdout.contains("timing.interval=250ms"), "{}", ran.stdout);
+    }
 }

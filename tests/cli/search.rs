@@ -150,28 +150,6 @@ fn runs_whose_fault_comes_after_the_input_give_no_threshold() {
 }
 
 #[test]
-#[ignore = "gate"]
-fn a_stepped_fault_is_searched_by_its_worst_instant_and_shows_its_weighted_mean() {
-    // The job restarts in 6.5 s, and replays for a tenth of the interval. If a commit falls into
-    // that time, the output stops for a whole interval, and otherwise not at all. So the mean is
-    // 11.5 s at an interval of 50 s.
-    let scratch = Scratch::new("search-stepped");
-    let text = include_str!("rare-commits.toml").replace("0..10", "0..1").replace("3_000", "900");
-    let text = text.replace(r#"between = ["5m", "10m"]"#, r#"stepped_from = "2m""#);
-    let path = scratch.write("job.toml", &text[..text.find("[[case]]").expect("it has a case")]);
-    let range = "--parameter|timing.interval|--from|49999ms|--to|50001ms|--steps|1";
-    for (until, at_first) in [("downtime > 50s", false), ("downtime < 50s", true)] {
-        let ran = search(&path, &scratch.at("out"), &format!("{range}|--until|{until}")).exits(0);
-        let line = &lines(&ran)[0];
-        assert_eq!(line["found_at_first"], at_first, "{line}");
-        let threshold = line["first_after"].as_str().and_then(|text| parse_duration(text).ok());
-        assert_eq!(threshold.map(|ns| (ns as f64 / 1e9).round()), Some(50.0), "{line}");
-        let mean_s = line["points"][0]["mean"].as_f64().expect("a mean") / 1e9;
-        assert!((11.0..12.0).contains(&mean_s), "{line}");
-    }
-}
-
-#[test]
 fn no_border_inside_is_an_answer() {
     let scratch = Scratch::new("search-none");
     let path = pinned(&scratch, PAUSE);
@@ -270,4 +248,33 @@ fn files_of_any(folder: &str) -> Vec<String> {
         return Vec::new();
     }
     files_of(folder).into_iter().map(|(name, _)| name).collect()
+}
+
+mod wide {
+    use super::*;
+
+    #[test]
+    #[ignore = "wide"]
+    fn a_stepped_fault_is_searched_by_its_worst_instant_and_shows_its_weighted_mean() {
+        // The job restarts in 6.5 s, and replays for a tenth of the interval. If a commit falls into
+        // that time, the output stops for a whole interval, and otherwise not at all. So the mean is
+        // 11.5 s at an interval of 50 s.
+        let scratch = Scratch::new("search-stepped");
+        let text =
+            include_str!("rare-commits.toml").replace("0..10", "0..1").replace("3_000", "900");
+        let text = text.replace(r#"between = ["5m", "10m"]"#, r#"stepped_from = "2m""#);
+        let path =
+            scratch.write("job.toml", &text[..text.find("[[case]]").expect("it has a case")]);
+        let range = "--parameter|timing.interval|--from|49999ms|--to|50001ms|--steps|1";
+        for (until, at_first) in [("downtime > 50s", false), ("downtime < 50s", true)] {
+            let ran =
+                search(&path, &scratch.at("out"), &format!("{range}|--until|{until}")).exits(0);
+            let line = &lines(&ran)[0];
+            assert_eq!(line["found_at_first"], at_first, "{line}");
+            let threshold = line["first_after"].as_str().and_then(|text| parse_duration(text).ok());
+            assert_eq!(threshold.map(|ns| (ns as f64 / 1e9).round()), Some(50.0), "{line}");
+            let mean_s = line["points"][0]["mean"].as_f64().expect("a mean") / 1e9;
+            assert!((11.0..12.0).contains(&mean_s), "{line}");
+        }
+    }
 }

@@ -48,16 +48,6 @@ fn pick_confirms_no_limit_that_the_worst_instant_misses() {
 }
 
 #[test]
-#[ignore = "gate"]
-fn a_limit_on_the_mean_weighs_each_step_by_its_time() {
-    // A fault t before a commit misses it if the restart of 6.5 s and the replay take longer. The
-    // replay has 306.5 s - t of input and gains 9 s a second, so t < 36.5 s. That is also the mean.
-    let result = pick(&stepped(), &["--case", LONG, "--require", "downtime.mean < 38s"], 0);
-    assert_eq!(result["pick"]["stepped"], Value::Null, "{result:#}");
-    pick(&stepped(), &["--case", LONG, "--require", "downtime.mean < 35s"], 1);
-}
-
-#[test]
 fn pick_is_undecided_if_the_stream_cannot_hold_a_cycle() {
     let text = DRAWN.replace("3_000", "1_100").replace(r#"["5m", "10m"]"#, r#"["5m", "301s"]"#);
     // The job is back long before its commit at 500 s, and the stream ends at 550 s.
@@ -90,25 +80,6 @@ fn the_worst_step_replays_to_the_same_record() {
     assert_eq!(serde_json::from_str::<Value>(&replayed).unwrap(), serde_json::json!(record));
 }
 
-#[test]
-#[ignore = "gate"]
-fn a_baseline_compares_the_worst_and_the_mean_although_the_steps_move() {
-    let scratch = Scratch::new("stepped-baseline");
-    let baseline = scratch.at("baseline.toml");
-    let check = |redirect: &str, option: &[&str]| {
-        let text = stepped().replace(r#"redirect = "2s""#, &format!("redirect = '{redirect}'"));
-        let path = scratch.write("job.toml", text);
-        let out = scratch.at("out");
-        let command = ["check", &path, "--case", LONG, "--baseline", &baseline, "--out", &out];
-        aftermath(&[&command, option].concat())
-    };
-    check("2s", &["--bless"]).exits(0);
-    check("2s", &[]).exits(0);
-    let changes = check("4s", &["--fail-on", "regression", "--details"]).exits(1).stdout;
-    assert!(changes.contains("mean.output.stopped"), "{changes}");
-    assert!(!changes.contains("stratum"), "{changes}");
-}
-
 /// A baseline of one seed as a release without the second round of steps wrote it.
 fn with_first_round_only(baseline: &str) -> String {
     let shortened = baseline.lines().map(|line| match line.split_once(" = [") {
@@ -123,34 +94,6 @@ fn with_first_round_only(baseline: &str) -> String {
 
 #[test]
 #[ignore = "gate"]
-fn a_baseline_without_the_second_round_fails_only_if_its_worst_case_was_wrong() {
-    // The interval and the restart take 37 s.
-    for (timeout, code) in [("1m", 0), ("35s", 1)] {
-        let scratch = Scratch::new("first-round-baseline");
-        let text = format!(
-            "seeds = '0..1'
-            strategies = ['checkpoint-rollback']
-            pipeline = {{ name = 'keyed-count' }}
-            input = {{ generated = {{ tuples = 150, keys = 5 }}, rate_per_s = 1 }}
-            timing = {{ heartbeat = '1s', misses = 5, redirect = '2s', interval = '30s' }}
-            storage.latency = '20ms'
-            sink = {{ kind = 'transactional', transaction_timeout = '{timeout}' }}
-            fault = [{{ machine-loss.node = 'format', at.stepped_from = '1m' }}]"
-        );
-        let path = scratch.write("job.toml", text);
-        let baseline = scratch.at("baseline.toml");
-        let out = scratch.at("out");
-        let check = ["check", &path, "--baseline", &baseline, "--out", &out, "--details"];
-        aftermath(&[&check[..], &["--bless"]].concat()).exits(0);
-        scratch.write("baseline.toml", with_first_round_only(&text_of(&baseline)));
-        let printed = aftermath(&check).exits(code).unwrapped();
-        assert!(printed.contains("more steps than in the baseline"), "{printed}");
-        assert_eq!(printed.contains("lost 0 → 30"), code == 1, "{printed}");
-    }
-}
-
-#[test]
-#[ignore = "gate"]
 fn the_least_downtime_is_that_of_the_worst_instant() {
     let scratch = Scratch::new("least-downtime");
     let path = scratch.write("job.toml", DRAWN);
@@ -159,4 +102,68 @@ fn the_least_downtime_is_that_of_the_worst_instant() {
     let result: Value = serde_json::from_str(&ran.exits(0).stdout).expect("one JSON object");
     assert_eq!(result["pick"]["case"], "interval, timing.interval=5s", "{result:#}");
     assert_eq!(result["candidates"][1]["first"]["worst"]["output.stopped"], 0, "{result:#}");
+}
+
+mod wide {
+    use super::*;
+
+    #[test]
+    #[ignore = "wide"]
+    fn a_baseline_without_the_second_round_fails_only_if_its_worst_case_was_wrong() {
+        // The interval and the restart take 37 s.
+        for (timeout, code) in [("1m", 0), ("35s", 1)] {
+            let scratch = Scratch::new("first-round-baseline");
+            let text = format!(
+                "seeds = '0..1'
+            strategies = ['checkpoint-rollback']
+            pipeline = {{ name = 'keyed-count' }}
+            input = {{ generated = {{ tuples = 150, keys = 5 }}, rate_per_s = 1 }}
+            timing = {{ heartbeat = '1s', misses = 5, redirect = '2s', interval = '30s' }}
+            storage.latency = '20ms'
+            sink = {{ kind = 'transactional', transaction_timeout = '{timeout}' }}
+            fault = [{{ machine-loss.node = 'format', at.stepped_from = '1m' }}]"
+            );
+            let path = scratch.write("job.toml", text);
+            let baseline = scratch.at("baseline.toml");
+            let out = scratch.at("out");
+            let check = ["check", &path, "--baseline", &baseline, "--out", &out, "--details"];
+            aftermath(&[&check[..], &["--bless"]].concat()).exits(0);
+            scratch.write("baseline.toml", with_first_round_only(&text_of(&baseline)));
+            let printed = aftermath(&check).exits(code).unwrapped();
+            assert!(printed.contains("more steps than in the baseline"), "{printed}");
+            assert_eq!(printed.contains("lost 0 → 30"), code == 1, "{printed}");
+        }
+
+        #[test]
+        #[ignore = "wide"]
+        fn a_limit_on_the_mean_weighs_each_step_by_its_time() {
+            // A fault t before a commit misses it if the restart of 6.5 s and the replay take longer. The
+            // replay has 306.5 s - t of input and gains 9 s a second, so t < 36.5 s. That is also the mean.
+            let result = pick(&stepped(), &["--case", LONG, "--require", "downtime.mean < 38s"], 0);
+            assert_eq!(result["pick"]["stepped"], Value::Null, "{result:#}");
+            pick(&stepped(), &["--case", LONG, "--require", "downtime.mean < 35s"], 1);
+
+            #[test]
+            #[ignore = "wide"]
+            fn a_baseline_compares_the_worst_and_the_mean_although_the_steps_move() {
+                let scratch = Scratch::new("stepped-baseline");
+                let baseline = scratch.at("baseline.toml");
+                let check = |redirect: &str, option: &[&str]| {
+                    let text = stepped()
+                        .replace(r#"redirect = "2s""#, &format!("redirect = '{redirect}'"));
+                    let path = scratch.write("job.toml", text);
+                    let out = scratch.at("out");
+                    let command =
+                        ["check", &path, "--case", LONG, "--baseline", &baseline, "--out", &out];
+                    aftermath(&[&command, option].concat())
+                };
+                check("2s", &["--bless"]).exits(0);
+                check("2s", &[]).exits(0);
+                let changes =
+                    check("4s", &["--fail-on", "regression", "--details"]).exits(1).stdout;
+                assert!(changes.contains("mean.output.stopped"), "{changes}");
+                assert!(!changes.contains("stratum"), "{changes}");
+            }
+        }
+    }
 }

@@ -29,11 +29,11 @@ fn all_in(folder: &str) -> String {
     paths.join(" ")
 }
 
-/// Tests that consist of one command line.
+/// Tests that consist of one command line, and the layer of checks that runs them.
 macro_rules! commands_pass {
-    ($($name:ident: $line:literal,)*) => {$(
+    ($layer:literal; $($name:ident: $line:literal,)*) => {$(
         #[test]
-        #[ignore = "gate"]
+        #[ignore = $layer]
         fn $name() {
             passes($line, &[]);
         }
@@ -41,32 +41,20 @@ macro_rules! commands_pass {
 }
 
 commands_pass! {
-    both_worlds_agree_on_random_schedules:
-        "run scenarios/swarm.toml --world both --seeds 0..8",
-    both_worlds_agree_on_nexmark:
-        "run scenarios/nexmark.toml --world both --seeds 0..1",
+    "gate";
     both_worlds_agree_on_the_main_example:
         "run scenarios/flights.toml --world both --seeds 0..2",
     the_main_example_equals_its_baseline:
         "check scenarios/flights.toml --seeds 0..2 --baseline scenarios/baselines/flights.toml",
-    random_schedules_break_no_claim:
-        "run scenarios/swarm.toml --seeds 8..70",
     two_failures_break_no_claim:
         "sweep scenarios/sweep.toml --second --pairs 1500",
-    a_long_failure_and_a_second_one_break_no_claim:
-        "sweep scenarios/sweep.toml --second --first-for 1s --pairs 1000",
     other_faults_break_no_claim:
         "sweep scenarios/faults-sweep.toml --sources --limit 100 --audit 10% \
-         --faults process-crash,pause,storage-refuse,redelivery",
-    pairs_of_other_faults_break_no_claim:
-        "sweep scenarios/faults-sweep.toml --sources --second --pairs 1500 \
          --faults process-crash,pause,storage-refuse,redelivery",
     the_simulation_agrees_with_a_real_flink:
         "run scenarios/flink.toml",
     a_custom_dataflow_back_pressure_and_the_other_protocols_hold:
         "run scenarios/dataflow.toml scenarios/back-pressure.toml scenarios/protocols.toml",
-    a_job_at_its_real_size_holds:
-        "run scenarios/clickstream.toml --seeds 0..1",
     sources_coordinators_and_rescaling_hold:
         "run scenarios/source.toml scenarios/coordinators.toml scenarios/rescale.toml",
 }
@@ -77,18 +65,6 @@ fn a_failure_at_any_kind_of_protocol_point_breaks_no_claim() {
     let scratch = Scratch::new("gate");
     let said = run_into(&scratch.at("out"), "sweep scenarios/sweep.toml --limit 300").exits(0);
     assert!(!said.stdout.contains("--limit 300 left out"), "{}", said.stdout);
-}
-
-#[test]
-#[ignore = "gate"]
-fn every_fault_has_its_effect_in_both_worlds() {
-    passes(&format!("run {} --world both --seeds 0..2", all_in("scenarios/faults")), &[]);
-}
-
-#[test]
-#[ignore = "gate"]
-fn random_settings_with_aimed_faults_break_no_claim() {
-    passes("campaign scenarios/explore.toml --seeds 100..130", &["coverage.csv"]);
 }
 
 #[test]
@@ -112,13 +88,42 @@ fn a_planted_bug_fails_the_command_which_prints_how_to_run_it_again() {
     assert!(ran.stdout.contains("aftermath replay "), "{}", ran.stdout);
 }
 
-#[cfg(all(feature = "models", target_os = "linux"))]
 mod wide {
     use super::*;
 
+    commands_pass! {
+        "wide";
+        both_worlds_agree_on_random_schedules:
+            "run scenarios/swarm.toml --world both --seeds 0..8",
+        both_worlds_agree_on_nexmark:
+            "run scenarios/nexmark.toml --world both --seeds 0..1",
+        random_schedules_break_no_claim:
+            "run scenarios/swarm.toml --seeds 8..70",
+        a_long_failure_and_a_second_one_break_no_claim:
+            "sweep scenarios/sweep.toml --second --first-for 1s --pairs 1000",
+        pairs_of_other_faults_break_no_claim:
+            "sweep scenarios/faults-sweep.toml --sources --second --pairs 1500 \
+             --faults process-crash,pause,storage-refuse,redelivery",
+        a_job_at_its_real_size_holds:
+            "run scenarios/clickstream.toml --seeds 0..1",
+    }
+
+    #[cfg(all(feature = "models", target_os = "linux"))]
     #[test]
     #[ignore = "wide"]
     fn the_models_meet_their_formulas() {
         passes(&format!("run {} --seeds 0..5", all_in("scenarios/ha")), &["systems.svg"]);
+    }
+
+    #[test]
+    #[ignore = "wide"]
+    fn every_fault_has_its_effect_in_both_worlds() {
+        passes(&format!("run {} --world both --seeds 0..2", all_in("scenarios/faults")), &[]);
+    }
+
+    #[test]
+    #[ignore = "wide"]
+    fn random_settings_with_aimed_faults_break_no_claim() {
+        passes("campaign scenarios/explore.toml --seeds 100..130", &["coverage.csv"]);
     }
 }

@@ -149,16 +149,6 @@ fn the_diagram_reaches_a_duplicate_that_comes_long_after_the_fault() {
 }
 
 #[test]
-#[ignore = "gate"]
-fn the_result_does_not_depend_on_the_number_of_threads() {
-    let relays = Scenario::of(relays()).claims(Guarantee::AtMostOnce).inputs(10, 25);
-    let exploration = Exploration::runs(60).only(&["message-loss", "pause"]).shrink_runs(5);
-    let [one, five] = [1, 5].map(|threads| relays.explore(exploration.clone().threads(threads)));
-    assert!(one.cases().iter().all(|case| case.status() == Status::Broken), "{one}");
-    assert_eq!(one.to_string(), five.to_string());
-}
-
-#[test]
 fn without_a_failure_it_says_what_was_covered() {
     let text = scenario("answers-last").explore(Exploration::runs(8)).to_string();
     for part in
@@ -226,22 +216,6 @@ fn store() -> ServiceEntry {
             })
         });
     })
-}
-
-#[test]
-#[ignore = "gate"]
-fn the_aimed_order_finds_a_retry_and_a_lost_machine_too() {
-    let relays = Scenario::of(relays()).claims(Guarantee::AtMostOnce).inputs(10, 25);
-    let workload = Workload::of(Model::Set).rate_per_s(20).length(ms(500)).after(ms(300));
-    let store = Scenario::of(store()).workload(workload).drain_within(ms(2_000));
-    let aimed = |runs| Exploration::runs(runs).aimed().shrink_runs(0);
-    for explored in [
-        relays.explore(aimed(60).only(&["message-loss", "pause"])),
-        store.explore(aimed(100).with(&["machine-loss"])),
-    ] {
-        assert!(explored.cases().iter().all(|case| case.status() == Status::Broken), "{explored}");
-    }
-    store.explore(aimed(20)).assert_held();
 }
 
 #[test]
@@ -379,4 +353,38 @@ fn a_fault_after_a_trigger_keeps_its_delay_when_a_schedule_is_written_out() {
     let config = &scenario.services[0].config;
     let seed = aftermath_core::seed::Seed(0);
     assert_eq!(aftermath_runner::plan::settled_service(config, seed, 0), config.faults);
+}
+
+mod wide {
+    use super::*;
+
+    #[test]
+    #[ignore = "wide"]
+    fn the_aimed_order_finds_a_retry_and_a_lost_machine_too() {
+        let relays = Scenario::of(relays()).claims(Guarantee::AtMostOnce).inputs(10, 25);
+        let workload = Workload::of(Model::Set).rate_per_s(20).length(ms(500)).after(ms(300));
+        let store = Scenario::of(store()).workload(workload).drain_within(ms(2_000));
+        let aimed = |runs| Exploration::runs(runs).aimed().shrink_runs(0);
+        for explored in [
+            relays.explore(aimed(60).only(&["message-loss", "pause"])),
+            store.explore(aimed(100).with(&["machine-loss"])),
+        ] {
+            assert!(
+                explored.cases().iter().all(|case| case.status() == Status::Broken),
+                "{explored}"
+            );
+        }
+        store.explore(aimed(20)).assert_held();
+
+        #[test]
+        #[ignore = "wide"]
+        fn the_result_does_not_depend_on_the_number_of_threads() {
+            let relays = Scenario::of(relays()).claims(Guarantee::AtMostOnce).inputs(10, 25);
+            let exploration = Exploration::runs(60).only(&["message-loss", "pause"]).shrink_runs(5);
+            let [one, five] =
+                [1, 5].map(|threads| relays.explore(exploration.clone().threads(threads)));
+            assert!(one.cases().iter().all(|case| case.status() == Status::Broken), "{one}");
+            assert_eq!(one.to_string(), five.to_string());
+        }
+    }
 }

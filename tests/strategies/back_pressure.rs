@@ -203,24 +203,6 @@ fn a_source_that_catches_up_at_one_instant_is_in_no_livelock() {
 }
 
 #[test]
-#[ignore = "gate"]
-fn no_drawn_schedule_breaks_or_deadlocks_a_strategy_in_either_world() {
-    let draw = "\n[draw]\n\"network.credits\" = [2, 4, 8, 30]\n";
-    let mut swarm = scenario(&text_of("scenarios/swarm.toml").replace("\n[draw]\n", draw));
-    swarm.seeds = seed_range(2);
-    swarm.worlds = Worlds::Both;
-    let records = campaign(&swarm).records;
-    for record in &records {
-        let run = format!("{} / {} / {}", record.run.case, record.run.strategy, record.run.seed);
-        assert_ne!(record.status, Status::Broken, "{run}: {:?}", record.reasons);
-        assert_eq!(record.counts.pending, 0, "{run}");
-    }
-    let is_blocked = |record: &&Record| record.back_pressure.is_some_and(|it| it.blocked_ns > 0);
-    let tested = records.iter().filter(is_blocked).filter(|it| it.status == Status::Held);
-    assert!(tested.count() > records.len() / 4);
-}
-
-#[test]
 fn forks_of_a_sweep_keep_their_credits() {
     let scenario = scenario(&small("", 6, ""));
     for case in &scenario.cases {
@@ -245,5 +227,29 @@ fn forks_of_a_sweep_keep_their_credits() {
             let status = found.verdict.as_ref().map(|verdict| verdict.status);
             assert_ne!(status, Some(Status::Broken), "{place}");
         }
+    }
+}
+
+mod wide {
+    use super::*;
+
+    #[test]
+    #[ignore = "wide"]
+    fn no_drawn_schedule_breaks_or_deadlocks_a_strategy_in_either_world() {
+        let draw = "\n[draw]\n\"network.credits\" = [2, 4, 8, 30]\n";
+        let mut swarm = scenario(&text_of("scenarios/swarm.toml").replace("\n[draw]\n", draw));
+        swarm.seeds = seed_range(2);
+        swarm.worlds = Worlds::Both;
+        let records = campaign(&swarm).records;
+        for record in &records {
+            let run =
+                format!("{} / {} / {}", record.run.case, record.run.strategy, record.run.seed);
+            assert_ne!(record.status, Status::Broken, "{run}: {:?}", record.reasons);
+            assert_eq!(record.counts.pending, 0, "{run}");
+        }
+        let is_blocked =
+            |record: &&Record| record.back_pressure.is_some_and(|it| it.blocked_ns > 0);
+        let tested = records.iter().filter(is_blocked).filter(|it| it.status == Status::Held);
+        assert!(tested.count() > records.len() / 4);
     }
 }

@@ -5,27 +5,6 @@ use aftermath_record::record::Status;
 use aftermath_systems::strategies::{ALL, DEFAULT};
 use std::collections::BTreeSet;
 
-#[test]
-#[ignore = "gate"]
-fn all_ordered_pairs_keep_their_claims_and_most_runs_are_covered() {
-    let scenario = load("scenarios/mixed.toml");
-    let pair = |case: &aftermath_scenario::config::Case| {
-        let strategy = |operator| case.config.strategy_of(operator).0.name;
-        (strategy("clean"), strategy("delays"))
-    };
-    let pairs: BTreeSet<_> = scenario.cases.iter().map(pair).collect();
-    assert_eq!(pairs.len(), DEFAULT.len() * DEFAULT.len());
-    let outcome = campaign(&scenario);
-    assert_passed(&outcome.cases);
-    assert_eq!(outcome.records.len(), 4 * pairs.len() * scenario.seeds.clone().count());
-    for record in &outcome.records {
-        let covered = record.status == Status::Held || record.status == Status::NotCovered;
-        assert!(covered, "{}: {:?}", record.replay, record.reasons);
-    }
-    let held = outcome.records.iter().filter(|record| record.status == Status::Held).count();
-    assert!(held >= outcome.records.len() * 9 / 10, "{held} of {} held", outcome.records.len());
-}
-
 /// The pairs that mixed.toml lacks, on a shorter stream.
 #[test]
 fn the_other_strategies_recover_exactly_beside_every_neighbour() {
@@ -55,5 +34,30 @@ fn the_other_strategies_recover_exactly_beside_every_neighbour() {
         let is_amnesia = record.run.case.contains(&format!("mixture.{failed}=amnesia"));
         let harm = record.counts.lost + record.counts.duplicates + record.counts.wrong;
         assert_eq!(harm > 0, is_amnesia, "{}: {:?}", record.replay, record.counts);
+    }
+}
+
+mod wide {
+    use super::*;
+
+    #[test]
+    #[ignore = "wide"]
+    fn all_ordered_pairs_keep_their_claims_and_most_runs_are_covered() {
+        let scenario = load("scenarios/mixed.toml");
+        let pair = |case: &aftermath_scenario::config::Case| {
+            let strategy = |operator| case.config.strategy_of(operator).0.name;
+            (strategy("clean"), strategy("delays"))
+        };
+        let pairs: BTreeSet<_> = scenario.cases.iter().map(pair).collect();
+        assert_eq!(pairs.len(), DEFAULT.len() * DEFAULT.len());
+        let outcome = campaign(&scenario);
+        assert_passed(&outcome.cases);
+        assert_eq!(outcome.records.len(), 4 * pairs.len() * scenario.seeds.clone().count());
+        for record in &outcome.records {
+            let covered = record.status == Status::Held || record.status == Status::NotCovered;
+            assert!(covered, "{}: {:?}", record.replay, record.reasons);
+        }
+        let held = outcome.records.iter().filter(|record| record.status == Status::Held).count();
+        assert!(held >= outcome.records.len() * 9 / 10, "{held} of {} held", outcome.records.len());
     }
 }

@@ -134,39 +134,6 @@ fn strategies_reach_exactly_the_points_that_they_list() {
 }
 
 #[test]
-#[ignore = "gate"]
-fn both_worlds_hit_every_point_of_every_strategy_at_the_same_instant() {
-    let mut hit = BTreeSet::new();
-    for (strategy, point, by) in points() {
-        let by = if by == By::Coordinator { "coordinator" } else { "count" };
-        let at = format!("{{ point = \"{point}\", node = \"{by}\" }}");
-        for line in [
-            format!("process-crash = {{ node = \"{by}\" }}"),
-            "machine-loss = { node = \"count/0/0\", wire = \"die\" }".to_string(),
-            "pause = { node = \"count\" }".to_string(),
-            "partition = { between = [\"source\", \"count\"] }".to_string(),
-        ] {
-            let before = disturbed(strategy).into_iter().chain([""]);
-            for before in before.filter(|before| (*before == NO_RESTARTS) == (point == "gave-up")) {
-                let faults = format!("{before}{}", fault(&line, &at, "30ms"));
-                let scenario = parse(&text(strategy, &faults), "scenarios/points.toml");
-                let plan = plan(&scenario.cases[0].config, 0, 0);
-                let [events, turmoil] =
-                    [World::Events, World::Turmoil].map(|world| run_in(world, &plan, false));
-                let told = differences(&events, &turmoil);
-                assert_eq!(told, None, "{line} at {point} of {by} under {strategy}, {before}");
-                if events.unreached().is_empty() {
-                    let (_, strike) = struck(&events);
-                    assert_eq!(strike, struck(&turmoil).1);
-                    hit.insert((strategy, point, by, line.clone()));
-                }
-            }
-        }
-    }
-    assert_eq!(hit.len(), 4 * points().len(), "some points were never reached");
-}
-
-#[test]
 fn a_crash_before_an_effect_leaves_exactly_those_before_it_done() {
     let reference = run("passive-standby", "");
     let wanted = |event: &&TraceEvent| event.effects.len() >= 3;
@@ -409,5 +376,44 @@ fn the_program_names_unreached_points_and_shows_addresses() {
     for (strategy, point, _) in points() {
         assert!(listed.contains(&format!("  {strategy}\n")), "{strategy}");
         assert!(listed.contains(&format!("    {point} ")), "{point}");
+    }
+}
+
+mod wide {
+    use super::*;
+
+    #[test]
+    #[ignore = "wide"]
+    fn both_worlds_hit_every_point_of_every_strategy_at_the_same_instant() {
+        let mut hit = BTreeSet::new();
+        for (strategy, point, by) in points() {
+            let by = if by == By::Coordinator { "coordinator" } else { "count" };
+            let at = format!("{{ point = \"{point}\", node = \"{by}\" }}");
+            for line in [
+                format!("process-crash = {{ node = \"{by}\" }}"),
+                "machine-loss = { node = \"count/0/0\", wire = \"die\" }".to_string(),
+                "pause = { node = \"count\" }".to_string(),
+                "partition = { between = [\"source\", \"count\"] }".to_string(),
+            ] {
+                let before = disturbed(strategy).into_iter().chain([""]);
+                for before in
+                    before.filter(|before| (*before == NO_RESTARTS) == (point == "gave-up"))
+                {
+                    let faults = format!("{before}{}", fault(&line, &at, "30ms"));
+                    let scenario = parse(&text(strategy, &faults), "scenarios/points.toml");
+                    let plan = plan(&scenario.cases[0].config, 0, 0);
+                    let [events, turmoil] =
+                        [World::Events, World::Turmoil].map(|world| run_in(world, &plan, false));
+                    let told = differences(&events, &turmoil);
+                    assert_eq!(told, None, "{line} at {point} of {by} under {strategy}, {before}");
+                    if events.unreached().is_empty() {
+                        let (_, strike) = struck(&events);
+                        assert_eq!(strike, struck(&turmoil).1);
+                        hit.insert((strategy, point, by, line.clone()));
+                    }
+                }
+            }
+        }
+        assert_eq!(hit.len(), 4 * points().len(), "some points were never reached");
     }
 }

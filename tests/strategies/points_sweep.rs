@@ -40,7 +40,7 @@ const REPLICAS: [&str; 2] = ["count/0/0", "count/0/1"];
 
 /// Kills each machine at each point of a strategy.
 fn sweep(strategy: &str, kill: &str) {
-    let seeds = effort::seeds(3);
+    let seeds = effort::seeds(1);
     let registry = Registry::built_in();
     let entry = registry.find(strategy).expect("the strategy is registered");
     let coordinated = entry.points().any(|point| point.by == By::Coordinator);

@@ -151,31 +151,6 @@ fn a_planted_bug_stays_the_cause() {
 }
 
 #[test]
-#[ignore = "gate"]
-fn planted_bugs_that_swarms_find_shrink_to_two_faults_at_most() {
-    for bug in [
-        "dedup-not-in-checkpoint",
-        "incomplete-checkpoint",
-        "kept-log-unsent",
-        "needs-newest-only",
-        "rewind-unmarked",
-        "static-role",
-    ] {
-        let mut scenario = swarm_for(bug);
-        scenario.seeds = 0..20;
-        let (case, seed, found) = first_broken(&scenario);
-        let shrunk = shrunk(&scenario, case, seed, BUDGET).expect("the run is broken");
-        let Shrunk { after, evaluations, .. } = &shrunk;
-        println!("{bug}: seed {seed}, {:?} -> {after:?}, {evaluations}", shrunk.before);
-        assert!(shrunk.is_smallest, "{bug}: {evaluations} runs are not enough");
-        assert!(after.faults <= 2 && after.tuples <= 20, "{bug}: {after:?}\n{}", shrunk.text);
-        assert!(found.is_shown_by(&shrunk.signature), "{bug}: {found} became something else");
-        assert_eq!(shrunk.record.status, Status::Broken);
-        assert_eq!(shrunk.record.run.planted.as_deref(), Some(bug));
-    }
-}
-
-#[test]
 fn a_property_test_draws_the_same_schedules_and_shrinks_them() {
     let text = TRIMS.replace("trim-on-receipt", "kept-log-unsent");
     let text = text.replace("upstream-backup", "active-standby").replace("600", "200");
@@ -396,5 +371,34 @@ fn the_remaining_tuples_keep_their_times_keys_and_values() {
         let expected: Vec<_> = [0, 3, 4, 17, 99].map(|number| all.inputs[number].clone()).into();
         assert_eq!(kept.inputs, expected, "{path}");
         assert_eq!(kept.end_at, all.end_at, "{path}");
+    }
+}
+
+mod wide {
+    use super::*;
+
+    #[test]
+    #[ignore = "wide"]
+    fn planted_bugs_that_swarms_find_shrink_to_two_faults_at_most() {
+        for bug in [
+            "dedup-not-in-checkpoint",
+            "incomplete-checkpoint",
+            "kept-log-unsent",
+            "needs-newest-only",
+            "rewind-unmarked",
+            "static-role",
+        ] {
+            let mut scenario = swarm_for(bug);
+            scenario.seeds = 0..20;
+            let (case, seed, found) = first_broken(&scenario);
+            let shrunk = shrunk(&scenario, case, seed, BUDGET).expect("the run is broken");
+            let Shrunk { after, evaluations, .. } = &shrunk;
+            println!("{bug}: seed {seed}, {:?} -> {after:?}, {evaluations}", shrunk.before);
+            assert!(shrunk.is_smallest, "{bug}: {evaluations} runs are not enough");
+            assert!(after.faults <= 2 && after.tuples <= 20, "{bug}: {after:?}\n{}", shrunk.text);
+            assert!(found.is_shown_by(&shrunk.signature), "{bug}: {found} became something else");
+            assert_eq!(shrunk.record.status, Status::Broken);
+            assert_eq!(shrunk.record.run.planted.as_deref(), Some(bug));
+        }
     }
 }

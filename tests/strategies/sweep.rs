@@ -164,24 +164,6 @@ fn a_place_that_is_the_same_as_the_one_before_has_its_verdict() {
 }
 
 #[test]
-#[ignore = "gate"]
-fn honest_strategies_break_no_claim_when_two_machines_fail() {
-    let scenario = parse(SMALL, "scenarios/small.toml");
-    let mut covered = 0;
-    for case in &scenario.cases {
-        let sweep = Sweep { audit_millionths: 100_000, ..sweep_of(case) };
-        let swept = swept(&Sweep { pairs: Some(400), ..sweep });
-        let label = case.config.label();
-        assert_eq!(sound(&label, &swept), 0, "{label}");
-        assert!((101..=400).contains(&swept.found.len()), "{label}: {}", swept.found.len());
-        assert!(swept.found.iter().all(|found| found.failures.len() == 2));
-        let verdicts = swept.found.iter().filter_map(|found| found.verdict.as_ref());
-        covered += verdicts.filter(|verdict| verdict.covered).count();
-    }
-    assert!(covered > 100, "{covered}");
-}
-
-#[test]
 fn a_planted_bug_is_found_and_shown_alone() {
     let scratch = Scratch::new("planted");
     let text =
@@ -238,25 +220,47 @@ fn the_replay_command_of_a_mixture_works_in_a_shell_and_the_limit_of_pairs_holds
     aftermath(&["run", shown, "--out", &scratch.at("alone")]).exits(1);
 }
 
-#[test]
-#[ignore = "gate"]
-fn any_number_of_threads_writes_the_same_bytes() {
-    let scratch = Scratch::new("jobs");
-    let path = scratch.at("small.toml");
-    std::fs::write(&path, SMALL).expect("the file can be written");
-    let written = |jobs: &str, second: &[&str]| {
-        let out = scratch.at(&format!("out-{jobs}-{}", second.len()));
-        let mut args = vec!["sweep", &path, "--jobs", jobs, "--out", &out];
-        args.extend(["--strategy", "passive-standby", "--audit", "2%"]);
-        args.extend(second);
-        let ran = aftermath(&args).exits(0);
-        let files = ["sweep.jsonl", "sweep.csv", "sweep.svg", "sweep.png"];
-        let read =
-            |name: &&str| std::fs::read(format!("{out}/{name}")).expect("the file was written");
-        let bytes: Vec<_> = files.iter().map(read).collect();
-        (ran.stdout.replace(&out, ""), bytes)
-    };
-    assert!(written("1", &[]) == written("3", &[]));
-    let pairs = ["--second", "--pairs", "100"];
-    assert!(written("1", &pairs) == written("3", &pairs));
+mod wide {
+    use super::*;
+
+    #[test]
+    #[ignore = "wide"]
+    fn any_number_of_threads_writes_the_same_bytes() {
+        let scratch = Scratch::new("jobs");
+        let path = scratch.at("small.toml");
+        std::fs::write(&path, SMALL).expect("the file can be written");
+        let written = |jobs: &str, second: &[&str]| {
+            let out = scratch.at(&format!("out-{jobs}-{}", second.len()));
+            let mut args = vec!["sweep", &path, "--jobs", jobs, "--out", &out];
+            args.extend(["--strategy", "passive-standby", "--audit", "2%"]);
+            args.extend(second);
+            let ran = aftermath(&args).exits(0);
+            let files = ["sweep.jsonl", "sweep.csv", "sweep.svg", "sweep.png"];
+            let read =
+                |name: &&str| std::fs::read(format!("{out}/{name}")).expect("the file was written");
+            let bytes: Vec<_> = files.iter().map(read).collect();
+            (ran.stdout.replace(&out, ""), bytes)
+        };
+        assert!(written("1", &[]) == written("3", &[]));
+        let pairs = ["--second", "--pairs", "100"];
+        assert!(written("1", &pairs) == written("3", &pairs));
+
+        #[test]
+        #[ignore = "wide"]
+        fn honest_strategies_break_no_claim_when_two_machines_fail() {
+            let scenario = parse(SMALL, "scenarios/small.toml");
+            let mut covered = 0;
+            for case in &scenario.cases {
+                let sweep = Sweep { audit_millionths: 100_000, ..sweep_of(case) };
+                let swept = swept(&Sweep { pairs: Some(400), ..sweep });
+                let label = case.config.label();
+                assert_eq!(sound(&label, &swept), 0, "{label}");
+                assert!((101..=400).contains(&swept.found.len()), "{label}: {}", swept.found.len());
+                assert!(swept.found.iter().all(|found| found.failures.len() == 2));
+                let verdicts = swept.found.iter().filter_map(|found| found.verdict.as_ref());
+                covered += verdicts.filter(|verdict| verdict.covered).count();
+            }
+            assert!(covered > 100, "{covered}");
+        }
+    }
 }

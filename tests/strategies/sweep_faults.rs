@@ -49,30 +49,6 @@ fn broken(swept: &Swept) -> Vec<&SweptRun> {
     swept.found.iter().filter(is_broken).collect()
 }
 
-#[test]
-#[ignore = "gate"]
-fn honest_strategies_pass_and_early_ends_agree_with_whole_runs() {
-    let faults = Faults::new(&FAULTS, &FAULTS, true).expect("a sweep has these kinds");
-    let scenario = load(SCENARIO);
-    let mut held_early = BTreeSet::new();
-    let mut strategies = BTreeSet::new();
-    for case in &scenario.cases {
-        let single = Sweep { limit: Some(3), ..sweep_of(case, 40) };
-        for sweep in [single, Sweep { pairs: Some(10), ..sweep_of(case, 40) }] {
-            let swept = swept(&sweep, &faults);
-            assert_eq!(broken(&swept).first(), None, "{}, {}", case.name, case.config.label());
-            let held = swept.found.iter().filter(|run| {
-                let is_held = run.verdict.as_ref().is_some_and(|v| v.status == Status::Held);
-                is_held && run.early && !run.is_void()
-            });
-            held_early.extend(held.flat_map(|run| &run.failures).map(|failure| failure.kind));
-        }
-        strategies.insert(case.config.label());
-    }
-    assert_eq!(held_early.len(), FAULTS.len(), "{held_early:?}");
-    assert_eq!(strategies.len(), Registry::built_in().iter().count());
-}
-
 /// A planted bug, and the sweep that finds it.
 struct Planted {
     bug: &'static str,
@@ -230,4 +206,32 @@ fn flags_that_test_nothing_or_less_say_so() {
     let said = limited.stdout.split_once("--limit 2 left out ").expect("it says so").1;
     let numbers = Vec::from_iter(said.split(' ').take(3).filter_map(|n| n.parse::<usize>().ok()));
     assert_eq!(numbers[1] - numbers[0], tested, "{}", limited.stdout);
+}
+
+mod wide {
+    use super::*;
+
+    #[test]
+    #[ignore = "wide"]
+    fn honest_strategies_pass_and_early_ends_agree_with_whole_runs() {
+        let faults = Faults::new(&FAULTS, &FAULTS, true).expect("a sweep has these kinds");
+        let scenario = load(SCENARIO);
+        let mut held_early = BTreeSet::new();
+        let mut strategies = BTreeSet::new();
+        for case in &scenario.cases {
+            let single = Sweep { limit: Some(3), ..sweep_of(case, 40) };
+            for sweep in [single, Sweep { pairs: Some(10), ..sweep_of(case, 40) }] {
+                let swept = swept(&sweep, &faults);
+                assert_eq!(broken(&swept).first(), None, "{}, {}", case.name, case.config.label());
+                let held = swept.found.iter().filter(|run| {
+                    let is_held = run.verdict.as_ref().is_some_and(|v| v.status == Status::Held);
+                    is_held && run.early && !run.is_void()
+                });
+                held_early.extend(held.flat_map(|run| &run.failures).map(|failure| failure.kind));
+            }
+            strategies.insert(case.config.label());
+        }
+        assert_eq!(held_early.len(), FAULTS.len(), "{held_early:?}");
+        assert_eq!(strategies.len(), Registry::built_in().iter().count());
+    }
 }

@@ -59,101 +59,10 @@ fn a_cart_that_is_lost_after_its_answer_breaks_the_run() {
 
 #[test]
 #[ignore = "gate"]
-fn a_sweep_lets_the_payments_of_two_flows_race_for_the_last_item() {
-    for (design, exit_code) in [("", 0), ("racy", 1)] {
-        let project = shop(design, "");
-        project.edit("app.toml", "vars = { ", "vars = { STOCK = 1, ");
-        let sweep = ["sweep", "app.toml", "--faults", "overlap", "--step", "pay"];
-        project.aftermath(&sweep).exits(exit_code);
-    }
-}
-
-#[test]
-#[ignore = "gate"]
-fn a_whole_flow_can_overtake_the_first_request_of_another() {
-    for (design, exit_code) in [("", 0), ("stale-stock", 1)] {
-        let project = shop(design, "");
-        project.edit("app.toml", "count = 4", "count = 2");
-        let sweep = ["sweep", "app.toml", "--faults", "overlap", "--step", "lock"];
-        project.aftermath(&sweep).exits(exit_code);
-    }
-}
-
-#[test]
-#[ignore = "gate"]
-fn a_flow_goes_on_with_the_cart_of_its_resent_request() {
-    let record = shop("second-carts", LOST_CART_REPLY).run_once();
-    assert_eq!(record.status, Status::Held, "{:?}", record.reasons);
-    assert_eq!(record.application().unwrap().resent, 1);
-}
-
-#[test]
-#[ignore = "gate"]
-fn a_flow_that_cannot_go_on_holds_only_if_its_client_may_give_up() {
-    let project = shop("conflicts", LOST_CART_REPLY);
-    assert_inconclusive(&project.run_once(), "orders-2.2 was never sent");
-    project.edit("app.toml", "count = 4", "count = 4\nresend = false");
-    assert_eq!(project.run_once().status, Status::Held);
-}
-
-#[test]
-#[ignore = "gate"]
-fn a_lost_cart_that_no_output_shows_never_holds() {
-    let project = shop("memory-carts", CRASH_AFTER_CART);
-    project.edit("app.toml", "count = 4", "count = 4\nresend = false");
-    assert_inconclusive(&project.run_once(), "the requests before it were acknowledged");
-}
-
-#[test]
-#[ignore = "gate"]
 fn a_forgotten_session_is_opened_again() {
     let record = shop("memory-sessions", CRASH_AFTER_CART).run_once();
     assert_eq!(record.status, Status::Held, "{:?}", record.reasons);
     assert!(format!("{:?}", record.history.unwrap().notes).contains("forgot a login"));
-}
-
-#[test]
-#[ignore = "gate"]
-fn what_a_repeated_login_writes_is_no_violation() {
-    let project = shop("memory-sessions counts-logins", CRASH_AFTER_CART);
-    project.edit("app.toml", "select items from stock", "select items, count from stock, logins");
-    assert_inconclusive(&project.run_once(), "changes with each login");
-}
-
-#[test]
-#[ignore = "gate"]
-fn a_renewed_session_and_a_redirect_to_a_page_after_the_login_reject_nothing() {
-    for design in ["renews-sessions", "shows-new-cart"] {
-        let project = shop(design, CRASH_AFTER_CART);
-        project.edit("app.toml", "} },\n]", "} },\n'GET /carts/new',\n]");
-        let record = project.run_once();
-        assert_eq!(record.status, Status::Held, "{design}: {:?}", record.reasons);
-        assert_eq!(record.application().unwrap().acknowledged, 8, "{design}");
-    }
-}
-
-#[test]
-#[ignore = "gate"]
-fn a_request_that_every_flow_fails_at_never_holds() {
-    let project = shop("", CRASH_AFTER_CART);
-    project.edit("app.toml", "{reply.id}/pay\",", "{reply.id}/pay\", 'POST /carts/0/pay',");
-    assert_inconclusive(&project.run_once(), "orders-1.3 is rejected");
-}
-
-#[test]
-#[ignore = "gate"]
-fn the_whole_last_flow_must_work_after_the_faults() {
-    let fault = CRASH_AFTER_CART.replace("nth = 2", "nth = 3");
-    assert_inconclusive(&shop("no-more-carts", &fault).run_once(), "the last input failed");
-}
-
-#[test]
-#[ignore = "gate"]
-fn a_request_in_the_middle_must_show_in_an_output() {
-    let project = shop("", CRASH_AFTER_CART);
-    let with_coupon = "{reply.id}/coupon\", \"POST /carts/{reply1.id}/pay";
-    project.edit("app.toml", "{reply.id}/pay", with_coupon);
-    assert_inconclusive(&project.run_once(), "the table `coupons`");
 }
 
 #[test]
@@ -205,5 +114,104 @@ outputs.lines = {{ sqlite = "app.db", sql = "select line from lines" }}"#
         );
         let sweep = ["sweep", "app.toml", "--faults", "process-crash", "--step", "sync"];
         Project::of_program("follower.py", &scenario).aftermath(&sweep).exits(exit_code);
+    }
+}
+
+mod wide {
+    use super::*;
+
+    #[test]
+    #[ignore = "wide"]
+    fn a_sweep_lets_the_payments_of_two_flows_race_for_the_last_item() {
+        for (design, exit_code) in [("", 0), ("racy", 1)] {
+            let project = shop(design, "");
+            project.edit("app.toml", "vars = { ", "vars = { STOCK = 1, ");
+            let sweep = ["sweep", "app.toml", "--faults", "overlap", "--step", "pay"];
+            project.aftermath(&sweep).exits(exit_code);
+        }
+    }
+
+    #[test]
+    #[ignore = "wide"]
+    fn a_whole_flow_can_overtake_the_first_request_of_another() {
+        for (design, exit_code) in [("", 0), ("stale-stock", 1)] {
+            let project = shop(design, "");
+            project.edit("app.toml", "count = 4", "count = 2");
+            let sweep = ["sweep", "app.toml", "--faults", "overlap", "--step", "lock"];
+            project.aftermath(&sweep).exits(exit_code);
+        }
+    }
+
+    #[test]
+    #[ignore = "wide"]
+    fn a_flow_goes_on_with_the_cart_of_its_resent_request() {
+        let record = shop("second-carts", LOST_CART_REPLY).run_once();
+        assert_eq!(record.status, Status::Held, "{:?}", record.reasons);
+        assert_eq!(record.application().unwrap().resent, 1);
+    }
+
+    #[test]
+    #[ignore = "wide"]
+    fn a_flow_that_cannot_go_on_holds_only_if_its_client_may_give_up() {
+        let project = shop("conflicts", LOST_CART_REPLY);
+        assert_inconclusive(&project.run_once(), "orders-2.2 was never sent");
+        project.edit("app.toml", "count = 4", "count = 4\nresend = false");
+        assert_eq!(project.run_once().status, Status::Held);
+    }
+
+    #[test]
+    #[ignore = "wide"]
+    fn a_lost_cart_that_no_output_shows_never_holds() {
+        let project = shop("memory-carts", CRASH_AFTER_CART);
+        project.edit("app.toml", "count = 4", "count = 4\nresend = false");
+        assert_inconclusive(&project.run_once(), "the requests before it were acknowledged");
+    }
+
+    #[test]
+    #[ignore = "wide"]
+    fn what_a_repeated_login_writes_is_no_violation() {
+        let project = shop("memory-sessions counts-logins", CRASH_AFTER_CART);
+        project.edit(
+            "app.toml",
+            "select items from stock",
+            "select items, count from stock, logins",
+        );
+        assert_inconclusive(&project.run_once(), "changes with each login");
+    }
+
+    #[test]
+    #[ignore = "wide"]
+    fn a_renewed_session_and_a_redirect_to_a_page_after_the_login_reject_nothing() {
+        for design in ["renews-sessions", "shows-new-cart"] {
+            let project = shop(design, CRASH_AFTER_CART);
+            project.edit("app.toml", "} },\n]", "} },\n'GET /carts/new',\n]");
+            let record = project.run_once();
+            assert_eq!(record.status, Status::Held, "{design}: {:?}", record.reasons);
+            assert_eq!(record.application().unwrap().acknowledged, 8, "{design}");
+        }
+    }
+
+    #[test]
+    #[ignore = "wide"]
+    fn a_request_that_every_flow_fails_at_never_holds() {
+        let project = shop("", CRASH_AFTER_CART);
+        project.edit("app.toml", "{reply.id}/pay\",", "{reply.id}/pay\", 'POST /carts/0/pay',");
+        assert_inconclusive(&project.run_once(), "orders-1.3 is rejected");
+    }
+
+    #[test]
+    #[ignore = "wide"]
+    fn the_whole_last_flow_must_work_after_the_faults() {
+        let fault = CRASH_AFTER_CART.replace("nth = 2", "nth = 3");
+        assert_inconclusive(&shop("no-more-carts", &fault).run_once(), "the last input failed");
+    }
+
+    #[test]
+    #[ignore = "wide"]
+    fn a_request_in_the_middle_must_show_in_an_output() {
+        let project = shop("", CRASH_AFTER_CART);
+        let with_coupon = "{reply.id}/coupon\", \"POST /carts/{reply1.id}/pay";
+        project.edit("app.toml", "{reply.id}/pay", with_coupon);
+        assert_inconclusive(&project.run_once(), "the table `coupons`");
     }
 }

@@ -50,18 +50,6 @@ fn each_refused_call_is_named_with_the_remedy_for_its_error() {
 
 #[test]
 #[ignore = "gate"]
-fn the_advice_for_a_refused_ptrace_works_and_does_not_lead_back() {
-    let project = Project::impatient_shop();
-    project.edit("shop.toml", "\nabout =", "\ndeterministic = false\nabout =");
-    project.aftermath(SWEEP).exits(2).complains("add `--deterministic`");
-    let ran = refusing(&project, "EPERM", "ptrace,personality", SWEEP).exits(2);
-    ran.complains("none can run here");
-    assert!(!ran.stderr.contains("add `--deterministic`"), "{}", ran.stderr);
-    refusing(&project, "EPERM", "ptrace,personality", RUN).exits(0);
-}
-
-#[test]
-#[ignore = "gate"]
 fn a_container_hears_all_that_it_lacks_at_once() {
     let project = Project::shop();
     project.edit("shop.toml", "[needs]", "[needs]\nabsent = 'apt install it'");
@@ -103,5 +91,21 @@ fn a_folder_that_only_root_can_enter_is_named() {
         ran.complains("The nodes cannot read the scenario's folder").complains("/home is closed");
         assert_eq!(ran.stderr.matches("chmod o+x ").count(), 1, "{}", ran.stderr);
         assert_eq!(ran.stderr.matches("chmod o+rX").count(), count - 1, "{}", ran.stderr);
+    }
+}
+
+mod wide {
+    use super::*;
+
+    #[test]
+    #[ignore = "wide"]
+    fn the_advice_for_a_refused_ptrace_works_and_does_not_lead_back() {
+        let project = Project::impatient_shop();
+        project.edit("shop.toml", "\nabout =", "\ndeterministic = false\nabout =");
+        project.aftermath(SWEEP).exits(2).complains("add `--deterministic`");
+        let ran = refusing(&project, "EPERM", "ptrace,personality", SWEEP).exits(2);
+        ran.complains("none can run here");
+        assert!(!ran.stderr.contains("add `--deterministic`"), "{}", ran.stderr);
+        refusing(&project, "EPERM", "ptrace,personality", RUN).exits(0);
     }
 }

@@ -45,20 +45,6 @@ fn a_call_fails_without_an_effect_or_after_it() {
 
 #[test]
 #[ignore = "gate"]
-fn a_short_drain_time_takes_no_stall_for_a_loss_and_no_dead_program_for_a_slow_one() {
-    let crash = "process-crash.node = 'shipper1', for = '1s'";
-    let slow = run("slow restart", crash);
-    assert_eq!(slow.status, Status::Held, "{:?}", slow.reasons);
-    let Time::Ns(downtime_ns) = slow.application().unwrap().outputs[0].downtime else { panic!() };
-    assert!((300..310).contains(&(downtime_ns / 1_000_000_000)), "{downtime_ns}");
-
-    let dead = run("never restarts", crash);
-    assert_eq!(dead.status, Status::Broken);
-    assert!(dead.reasons.concat().contains("the lock file is still there"), "{:?}", dead.reasons);
-}
-
-#[test]
-#[ignore = "gate"]
 fn a_sweep_waits_for_a_checkpoint_and_lets_inputs_flow_around_it() {
     let project = project("checkpoint", "");
     project
@@ -92,5 +78,25 @@ mod wide {
             faults.dedup();
             assert_eq!(faults, expected, "{design}");
         }
+    }
+
+    #[test]
+    #[ignore = "wide"]
+    fn a_short_drain_time_takes_no_stall_for_a_loss_and_no_dead_program_for_a_slow_one() {
+        let crash = "process-crash.node = 'shipper1', for = '1s'";
+        let slow = run("slow restart", crash);
+        assert_eq!(slow.status, Status::Held, "{:?}", slow.reasons);
+        let Time::Ns(downtime_ns) = slow.application().unwrap().outputs[0].downtime else {
+            panic!()
+        };
+        assert!((300..310).contains(&(downtime_ns / 1_000_000_000)), "{downtime_ns}");
+
+        let dead = run("never restarts", crash);
+        assert_eq!(dead.status, Status::Broken);
+        assert!(
+            dead.reasons.concat().contains("the lock file is still there"),
+            "{:?}",
+            dead.reasons
+        );
     }
 }

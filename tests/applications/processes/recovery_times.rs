@@ -56,18 +56,6 @@ fn the_worst_step_comes_just_before_a_checkpoint_takes_effect() {
     assert!(stages.contains(&"sync position.new") && stages.contains(&"rename position.new"));
 }
 
-#[test]
-#[ignore = "gate"]
-fn a_recovery_says_how_much_work_it_leaves_out_and_no_limit_is_confirmed() {
-    let project = project("WORK = 'compute', CHECKPOINT = '30'", LATE, "");
-    let ran = project.aftermath(&["pick", "app.toml", "--require", "recovery < 700ms"]).exits(3);
-    assert!(one_line(&ran.stdout).contains("leaves out much CPU time"), "{}", ran.stdout);
-    for file in ["summary.md", "report.html", "junit.xml"] {
-        let text = std::fs::read_to_string(project.folder.at(&format!("aftermath-pick/{file}")));
-        assert!(one_line(&text.unwrap()).to_lowercase().contains("plus cpu time"), "{file}");
-    }
-}
-
 /// The expected time follows from the CPU time that the same run has measured, so it fits any machine.
 #[test]
 #[ignore = "gate"]
@@ -179,5 +167,19 @@ mod wide {
         assert_within(ms(Quantity::RowLatency, &record), 150..=330);
         let written = Quantity::SavedBytesPerInput.read(&record).unwrap().at_least();
         assert_within(written, 4 * 2_000_000 / 49..=5 * 2_000_000 / 49 + 20_000);
+    }
+
+    #[test]
+    #[ignore = "wide"]
+    fn a_recovery_says_how_much_work_it_leaves_out_and_no_limit_is_confirmed() {
+        let project = project("WORK = 'compute', CHECKPOINT = '30'", LATE, "");
+        let ran =
+            project.aftermath(&["pick", "app.toml", "--require", "recovery < 700ms"]).exits(3);
+        assert!(one_line(&ran.stdout).contains("leaves out much CPU time"), "{}", ran.stdout);
+        for file in ["summary.md", "report.html", "junit.xml"] {
+            let text =
+                std::fs::read_to_string(project.folder.at(&format!("aftermath-pick/{file}")));
+            assert!(one_line(&text.unwrap()).to_lowercase().contains("plus cpu time"), "{file}");
+        }
     }
 }

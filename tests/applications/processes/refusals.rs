@@ -59,12 +59,16 @@ fn a_mark_that_stays_leaves_a_charge_without_an_order() {
     assert_eq!(record.application().unwrap().causes, causes);
 }
 
-#[test]
-#[ignore = "gate"]
-fn rows_that_a_late_input_may_explain_accuse_nobody_if_that_reference_run_fails() {
-    let scenario = SCENARIO.replace("select id from orders", OVERTAKEN);
-    run(&format!("vars.LEASE = 20\n{scenario}"), 0);
-    let record = run(&format!("vars.LEASE = 20\nvars.FRAGILE = 1\n{scenario}"), 3);
-    assert!(record.reasons[0].contains("the second order is late"), "{:?}", record.reasons);
-    assert!(record.unproven.is_some_and(Unproven::may_hide_a_violation));
+mod wide {
+    use super::*;
+
+    #[test]
+    #[ignore = "wide"]
+    fn rows_that_a_late_input_may_explain_accuse_nobody_if_that_reference_run_fails() {
+        let scenario = SCENARIO.replace("select id from orders", OVERTAKEN);
+        run(&format!("vars.LEASE = 20\n{scenario}"), 0);
+        let record = run(&format!("vars.LEASE = 20\nvars.FRAGILE = 1\n{scenario}"), 3);
+        assert!(record.reasons[0].contains("the second order is late"), "{:?}", record.reasons);
+        assert!(record.unproven.is_some_and(Unproven::may_hide_a_violation));
+    }
 }

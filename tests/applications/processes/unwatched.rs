@@ -73,21 +73,25 @@ fn rejected_inputs_are_not_blamed_on_missing_outputs() {
     ran.complains("404");
 }
 
-#[test]
-#[ignore = "gate"]
-fn discovered_outputs_break_on_a_loss_and_ask_about_a_duplicate() {
-    let project = shop_with("");
-    let printed = sweep(&project, "buggy", 1);
-    let records = project.records();
-    assert_eq!(at_step(&records, "answer POST /orders").status, Status::Broken);
-    let duplicated = at_step(&records, "POST /charges");
-    assert_eq!(duplicated.status, Status::Inconclusive);
-    assert!(duplicated.reasons[0].contains(r#"guarantee = "exactly-once""#), "{duplicated:?}");
-    sweep(&project, "correct", 0);
+mod wide {
+    use super::*;
 
-    let pasted =
-        &printed[printed.find("\n[outputs.").unwrap()..printed.find("\ncost per").unwrap()];
-    let project = shop_with(pasted);
-    sweep(&project, "buggy", 1);
-    assert_eq!(at_step(&project.records(), "POST /charges").status, Status::Broken);
+    #[test]
+    #[ignore = "wide"]
+    fn discovered_outputs_break_on_a_loss_and_ask_about_a_duplicate() {
+        let project = shop_with("");
+        let printed = sweep(&project, "buggy", 1);
+        let records = project.records();
+        assert_eq!(at_step(&records, "answer POST /orders").status, Status::Broken);
+        let duplicated = at_step(&records, "POST /charges");
+        assert_eq!(duplicated.status, Status::Inconclusive);
+        assert!(duplicated.reasons[0].contains(r#"guarantee = "exactly-once""#), "{duplicated:?}");
+        sweep(&project, "correct", 0);
+
+        let pasted =
+            &printed[printed.find("\n[outputs.").unwrap()..printed.find("\ncost per").unwrap()];
+        let project = shop_with(pasted);
+        sweep(&project, "buggy", 1);
+        assert_eq!(at_step(&project.records(), "POST /charges").status, Status::Broken);
+    }
 }

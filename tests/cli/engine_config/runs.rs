@@ -58,56 +58,6 @@ fn a_deployment_without_an_idle_task_manager_waits_for_a_new_one() {
     assert!((without - with_idle - 29.0).abs() < 0.5, "{with_idle}, {without}");
 }
 
-/// The job runs again when a JobManager leads, after 2 s for heartbeats and three times 1 s to start
-/// the coordinator, to read the store and to deploy.
-#[test]
-#[ignore = "gate"]
-fn a_job_waits_for_the_start_and_the_lease_of_its_next_job_manager() {
-    let with_standby = "high-availability.type: kubernetes\nkubernetes.jobmanager.replicas: 2";
-    for (keys, case, gap) in [
-        ("", "JobManager, if HA", 30.0),
-        ("high-availability.type: kubernetes", "JobManager lost", 30.0),
-        (with_standby, "JobManager lost", 15.0),
-        ("high-availability.type: zookeeper", "JobManager lost", 60.0),
-    ] {
-        let text = format!("execution.checkpointing.interval: 10s\n{keys}");
-        let scenario = init("flink", "config.yaml", text).1;
-        let (ran, record) = run_first_step(&scenario, &format!("at least once, {case}"));
-        let said = ran.exits(0).unwrapped();
-        assert_eq!(
-            said.contains("does not resume from its checkpoints"),
-            keys.is_empty(),
-            "{said}"
-        );
-        let caught_up = seconds(&record, Quantity::CaughtUp);
-        assert!((gap + 4.0..gap + 6.0).contains(&caught_up), "{keys}: {caught_up}");
-        assert!(record.counts.duplicates > 0);
-    }
-}
-
-/// 20 GB take 200 s at 100 MB/s, and 1,000 s at 20 MB/s.
-#[test]
-#[ignore = "gate"]
-fn the_stream_that_the_comment_advises_outlasts_the_restore() {
-    for (engine, text, case, restore_s) in [
-        ("flink", "execution.checkpointing.interval: 10s", "exactly once, paused", 200.0),
-        ("kafka-streams", "commit.interval.ms=10000", "killed", 1_000.0),
-    ] {
-        let scenario = init(engine, "job", text).1;
-        let (before, _) = scenario.split_once(" for 20 GB").unwrap();
-        let advised: i64 = before.rsplit(' ').next().unwrap().parse().unwrap();
-        let scenario = scenario
-            .replace("# state_bytes = { count = \"1GB\" }", "state_bytes = { count = \"20GB\" }")
-            .replace("# restore_bytes_per_s", "restore_bytes_per_s");
-        let mut scenario: toml::Table = scenario.parse().unwrap();
-        scenario["input"]["generated"]["tuples"] = advised.into();
-        let (ran, record) = run_first_step(&scenario.to_string(), case);
-        ran.exits(0);
-        let caught_up = seconds(&record, Quantity::CaughtUp);
-        assert!((restore_s + 40.0..restore_s + 70.0).contains(&caught_up), "{engine}: {caught_up}");
-    }
-}
-
 #[test]
 fn the_scenarios_of_the_defaults_run() {
     run_the_defaults(first_step);
@@ -133,9 +83,67 @@ fn run_the_defaults(changed: fn(&str) -> String) {
 }
 
 mod wide {
+    use super::*;
+
     #[test]
     #[ignore = "wide"]
     fn the_scenarios_of_the_defaults_keep_their_guarantees_at_every_step() {
-        super::run_the_defaults(str::to_string);
+        run_the_defaults(str::to_string);
+    }
+
+    /// The job runs again when a JobManager leads, after 2 s for heartbeats and three times 1 s to start
+    /// the coordinator, to read the store and to deploy.
+    #[test]
+    #[ignore = "wide"]
+    fn a_job_waits_for_the_start_and_the_lease_of_its_next_job_manager() {
+        let with_standby = "high-availability.type: kubernetes\nkubernetes.jobmanager.replicas: 2";
+        for (keys, case, gap) in [
+            ("", "JobManager, if HA", 30.0),
+            ("high-availability.type: kubernetes", "JobManager lost", 30.0),
+            (with_standby, "JobManager lost", 15.0),
+            ("high-availability.type: zookeeper", "JobManager lost", 60.0),
+        ] {
+            let text = format!("execution.checkpointing.interval: 10s\n{keys}");
+            let scenario = init("flink", "config.yaml", text).1;
+            let (ran, record) = run_first_step(&scenario, &format!("at least once, {case}"));
+            let said = ran.exits(0).unwrapped();
+            assert_eq!(
+                said.contains("does not resume from its checkpoints"),
+                keys.is_empty(),
+                "{said}"
+            );
+            let caught_up = seconds(&record, Quantity::CaughtUp);
+            assert!((gap + 4.0..gap + 6.0).contains(&caught_up), "{keys}: {caught_up}");
+            assert!(record.counts.duplicates > 0);
+        }
+    }
+
+    /// 20 GB take 200 s at 100 MB/s, and 1,000 s at 20 MB/s.
+    #[test]
+    #[ignore = "wide"]
+    fn the_stream_that_the_comment_advises_outlasts_the_restore() {
+        for (engine, text, case, restore_s) in [
+            ("flink", "execution.checkpointing.interval: 10s", "exactly once, paused", 200.0),
+            ("kafka-streams", "commit.interval.ms=10000", "killed", 1_000.0),
+        ] {
+            let scenario = init(engine, "job", text).1;
+            let (before, _) = scenario.split_once(" for 20 GB").unwrap();
+            let advised: i64 = before.rsplit(' ').next().unwrap().parse().unwrap();
+            let scenario = scenario
+                .replace(
+                    "# state_bytes = { count = \"1GB\" }",
+                    "state_bytes = { count = \"20GB\" }",
+                )
+                .replace("# restore_bytes_per_s", "restore_bytes_per_s");
+            let mut scenario: toml::Table = scenario.parse().unwrap();
+            scenario["input"]["generated"]["tuples"] = advised.into();
+            let (ran, record) = run_first_step(&scenario.to_string(), case);
+            ran.exits(0);
+            let caught_up = seconds(&record, Quantity::CaughtUp);
+            assert!(
+                (restore_s + 40.0..restore_s + 70.0).contains(&caught_up),
+                "{engine}: {caught_up}"
+            );
+        }
     }
 }

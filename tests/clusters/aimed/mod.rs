@@ -70,31 +70,6 @@ fn a_finding_repeats_from_its_own_scenario() {
 
 #[test]
 #[ignore = "gate"]
-fn neither_threads_nor_an_interruption_change_the_runs() {
-    let scratch = Scratch::new("aimed-resumed");
-    let file = store(&scratch, "BUG = 1", "BUG = 0");
-    let hashes = |out: &str| -> Vec<String> {
-        by_seed(out).into_iter().map(|record| record.trace_hash).collect()
-    };
-    let out = scratch.at("out");
-    campaign(&file, "recovery", &out, &["--seeds", "0..5", "--jobs", "3"]).exits(0);
-    let whole = hashes(&out);
-    let is_aimed = |record: &Record| record.schedule.as_ref().unwrap().contains("step = ");
-    assert!(by_seed(&out).iter().any(is_aimed));
-
-    // The folder now looks as if the campaign had been killed during two of its runs.
-    let records = format!("{out}/records.jsonl");
-    let text = fs::read_to_string(&records).unwrap();
-    let is_kept = |line: &&str| !line.contains(&whole[2]) && !line.contains(&whole[4]);
-    let kept: Vec<&str> = text.lines().filter(is_kept).collect();
-    fs::write(&records, kept.join("\n") + "\n").unwrap();
-    let ran = campaign(&file, "recovery", &out, &["--seeds", "0..5", "--jobs", "1"]).exits(0);
-    assert!(ran.unwrapped().contains("3 of them done before"));
-    assert_eq!(hashes(&out), whole);
-}
-
-#[test]
-#[ignore = "gate"]
 fn a_power_loss_at_a_step_tears_a_write_in_its_turn_and_in_a_sweep() {
     let scratch = Scratch::new("aimed-torn");
     let at_the_end_of_a_page = "[[fault]]\npower-loss = { node = 'n1' }\nfor = '10ms'\n\
@@ -114,33 +89,6 @@ fn a_power_loss_at_a_step_tears_a_write_in_its_turn_and_in_a_sweep() {
     for (file, code) in [(file, 1), (correct, 0)] {
         let options = ["--faults", "power-loss", "--step", "write", "--out", &scratch.at("sweep")];
         aftermath(&[&["sweep", &file], &options[..]].concat()).exits(code);
-    }
-}
-
-#[test]
-#[ignore = "gate"]
-fn a_sweep_lets_a_write_overtake_one_to_another_file() {
-    let scratch = Scratch::new("aimed-two-files");
-    let text = fs::read_to_string(format!("{FOLDER}/two_files.toml")).unwrap();
-    // The disk takes the files in the order of their names, so `log` is once first and once last.
-    for (log_is, size_is, size_file) in [
-        ("overwritten", "overwritten", "count"),
-        ("overwritten", "overwritten", "meta"),
-        ("appended", "overwritten", "meta"),
-        ("overwritten", "appended", "count"),
-        ("appended", "appended", "meta"),
-    ] {
-        let buggy = text
-            .replace("LOG_IS = \"overwritten\"", &format!("LOG_IS = {log_is:?}"))
-            .replace("SIZE_IS = \"overwritten\"", &format!("SIZE_IS = {size_is:?}"))
-            .replace("meta", size_file);
-        let correct = buggy.replace("BUG = \"1\"", "BUG = \"0\"");
-        for (text, code) in [(buggy, 1), (correct, 0)] {
-            let file = scratch.write("store.toml", format!("here = {FOLDER:?}\n{text}"));
-            let out = scratch.at(&format!("{log_is}-{size_is}-{size_file}-{code}"));
-            let options = ["--faults", "power-loss", "--step", "write", "--out", &out];
-            aftermath(&[&["sweep", &file], &options[..]].concat()).exits(code);
-        }
     }
 }
 
@@ -191,6 +139,58 @@ mod wide {
             }
             let merged = scratch.at(&format!("{case} merged"));
             aftermath(&["report", &shards[0], &shards[1], "--out", &merged, "--strict"]).exits(0);
+        }
+    }
+
+    #[test]
+    #[ignore = "wide"]
+    fn neither_threads_nor_an_interruption_change_the_runs() {
+        let scratch = Scratch::new("aimed-resumed");
+        let file = store(&scratch, "BUG = 1", "BUG = 0");
+        let hashes = |out: &str| -> Vec<String> {
+            by_seed(out).into_iter().map(|record| record.trace_hash).collect()
+        };
+        let out = scratch.at("out");
+        campaign(&file, "recovery", &out, &["--seeds", "0..5", "--jobs", "3"]).exits(0);
+        let whole = hashes(&out);
+        let is_aimed = |record: &Record| record.schedule.as_ref().unwrap().contains("step = ");
+        assert!(by_seed(&out).iter().any(is_aimed));
+
+        // The folder now looks as if the campaign had been killed during two of its runs.
+        let records = format!("{out}/records.jsonl");
+        let text = fs::read_to_string(&records).unwrap();
+        let is_kept = |line: &&str| !line.contains(&whole[2]) && !line.contains(&whole[4]);
+        let kept: Vec<&str> = text.lines().filter(is_kept).collect();
+        fs::write(&records, kept.join("\n") + "\n").unwrap();
+        let ran = campaign(&file, "recovery", &out, &["--seeds", "0..5", "--jobs", "1"]).exits(0);
+        assert!(ran.unwrapped().contains("3 of them done before"));
+        assert_eq!(hashes(&out), whole);
+
+        #[test]
+        #[ignore = "wide"]
+        fn a_sweep_lets_a_write_overtake_one_to_another_file() {
+            let scratch = Scratch::new("aimed-two-files");
+            let text = fs::read_to_string(format!("{FOLDER}/two_files.toml")).unwrap();
+            // The disk takes the files in the order of their names, so `log` is once first and once last.
+            for (log_is, size_is, size_file) in [
+                ("overwritten", "overwritten", "count"),
+                ("overwritten", "overwritten", "meta"),
+                ("appended", "overwritten", "meta"),
+                ("overwritten", "appended", "count"),
+                ("appended", "appended", "meta"),
+            ] {
+                let buggy = text
+                    .replace("LOG_IS = \"overwritten\"", &format!("LOG_IS = {log_is:?}"))
+                    .replace("SIZE_IS = \"overwritten\"", &format!("SIZE_IS = {size_is:?}"))
+                    .replace("meta", size_file);
+                let correct = buggy.replace("BUG = \"1\"", "BUG = \"0\"");
+                for (text, code) in [(buggy, 1), (correct, 0)] {
+                    let file = scratch.write("store.toml", format!("here = {FOLDER:?}\n{text}"));
+                    let out = scratch.at(&format!("{log_is}-{size_is}-{size_file}-{code}"));
+                    let options = ["--faults", "power-loss", "--step", "write", "--out", &out];
+                    aftermath(&[&["sweep", &file], &options[..]].concat()).exits(code);
+                }
+            }
         }
     }
 }

@@ -104,47 +104,10 @@ fn a_stall_at_a_step_shows_the_race_of_a_timer() {
 
 #[test]
 #[ignore = "gate"]
-fn preemption_finds_the_race_of_a_timer_without_aim_and_repeats() {
-    let buggy = run("timer", "preemption");
-    assert!(buggy.lost() > 0, "{:?}", buggy.effects());
-    assert_eq!(run("timer", "preemption").record.trace_hash, buggy.record.trace_hash);
-    let correct = run("timer", "preemption, correct");
-    correct.assert_held();
-    // The load asks for 520 operations. A stall before and after every call would let under 200
-    // through.
-    let acknowledged = correct.record.history.as_ref().unwrap().ok;
-    assert!(acknowledged > 350, "{acknowledged}");
-}
-
-#[test]
-#[ignore = "gate"]
 fn a_delayed_message_is_overtaken_as_none_on_a_slow_link_is() {
     assert_eq!(run("commit", "delay").lost(), 1);
     run("commit", "delay, correct").assert_held();
     run("commit", "slow link").assert_held();
-}
-
-#[test]
-#[ignore = "gate"]
-fn stalls_and_delays_hit_only_their_own_call_and_change_nothing_before_it() {
-    let stalls = run("ticks", "stalls");
-    assert_eq!(stalls.stalls_ms(FIRST_TCP), [50]);
-    assert_eq!(stalls.stalls_ms(SECOND_TCP), [3]);
-    assert_eq!(stalls.stalls_ms(UDP), [0; 0]);
-
-    let delays = run("ticks", "delays");
-    assert_delays(&delays.delays_us(FIRST_TCP), &[35, 25, 15, 5]);
-    assert_delays(&delays.delays_us(SECOND_TCP), &[]);
-    assert_delays(&delays.delays_us(UDP), &[25]);
-    assert!(!delays.ticks(UDP).is_sorted_by_key(|tick| tick.sent_us));
-    assert_eq!(delays.stalls_ms(SECOND_TCP), [0; 0]);
-    assert_eq!(delays.effects(), ["sender1 had a message to receiver1 delayed"; 2]);
-
-    // The faults of both runs start in the tenth round of the load.
-    let is_in_load = |line: &&str| !line.trim_start().starts_with('-');
-    let [one, other] = [&stalls, &delays].map(|run| run.log.lines().filter(is_in_load));
-    let equal_lines = one.zip(other).take_while(|(one, other)| one == other).count();
-    assert!(equal_lines >= 9 * 3, "{equal_lines}");
 }
 
 #[test]
@@ -200,4 +163,45 @@ fn what_cannot_work_is_rejected_before_any_run() {
     let alone = cluster.replace("count = 2", "count = 1");
     let file = scratch.write("alone.toml", format!("{alone}fault = [{{ {delay}, at = '1s' }}]\n"));
     aftermath(&["run", &file, "--deterministic"]).exits(2).complains("the cluster has only one");
+}
+
+mod wide {
+    use super::*;
+
+    #[test]
+    #[ignore = "wide"]
+    fn preemption_finds_the_race_of_a_timer_without_aim_and_repeats() {
+        let buggy = run("timer", "preemption");
+        assert!(buggy.lost() > 0, "{:?}", buggy.effects());
+        assert_eq!(run("timer", "preemption").record.trace_hash, buggy.record.trace_hash);
+        let correct = run("timer", "preemption, correct");
+        correct.assert_held();
+        // The load asks for 520 operations. A stall before and after every call would let under 200
+        // through.
+        let acknowledged = correct.record.history.as_ref().unwrap().ok;
+        assert!(acknowledged > 350, "{acknowledged}");
+
+        #[test]
+        #[ignore = "wide"]
+        fn stalls_and_delays_hit_only_their_own_call_and_change_nothing_before_it() {
+            let stalls = run("ticks", "stalls");
+            assert_eq!(stalls.stalls_ms(FIRST_TCP), [50]);
+            assert_eq!(stalls.stalls_ms(SECOND_TCP), [3]);
+            assert_eq!(stalls.stalls_ms(UDP), [0; 0]);
+
+            let delays = run("ticks", "delays");
+            assert_delays(&delays.delays_us(FIRST_TCP), &[35, 25, 15, 5]);
+            assert_delays(&delays.delays_us(SECOND_TCP), &[]);
+            assert_delays(&delays.delays_us(UDP), &[25]);
+            assert!(!delays.ticks(UDP).is_sorted_by_key(|tick| tick.sent_us));
+            assert_eq!(delays.stalls_ms(SECOND_TCP), [0; 0]);
+            assert_eq!(delays.effects(), ["sender1 had a message to receiver1 delayed"; 2]);
+
+            // The faults of both runs start in the tenth round of the load.
+            let is_in_load = |line: &&str| !line.trim_start().starts_with('-');
+            let [one, other] = [&stalls, &delays].map(|run| run.log.lines().filter(is_in_load));
+            let equal_lines = one.zip(other).take_while(|(one, other)| one == other).count();
+            assert!(equal_lines >= 9 * 3, "{equal_lines}");
+        }
+    }
 }

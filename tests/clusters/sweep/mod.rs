@@ -59,19 +59,6 @@ fn a_bug_on_a_rare_path_is_found_at_its_step_and_replays() {
 
 #[test]
 #[ignore = "gate"]
-fn a_bug_in_the_recovery_needs_a_second_crash() {
-    let scratch = Scratch::new("sweep-second");
-    let out = scratch.at("out");
-    let options = ["--step", "reply to BLMOVE", "--faults", "process-crash", "--second"];
-    sweep(WORKER, &out, &[&["--case", "recovery"], &options[..]].concat()).exits(1);
-    let records = records_in(&out);
-    let first = "reply to BLMOVE orders from queue1";
-    let expected = [[first, "LPOP taken to queue1"], [first, "reply to LPOP taken from queue1"]];
-    assert_eq!(steps_with(&records, Status::Broken), expected);
-}
-
-#[test]
-#[ignore = "gate"]
 fn a_run_says_that_its_crashes_met_an_idle_worker() {
     let scratch = Scratch::new("sweep-idle");
     let out = scratch.at("out");
@@ -207,5 +194,19 @@ mod wide {
             prop_assert!(!of_default.is_empty());
             prop_assert_eq!(of_default, of_all_points);
         }
+    }
+
+    #[test]
+    #[ignore = "wide"]
+    fn a_bug_in_the_recovery_needs_a_second_crash() {
+        let scratch = Scratch::new("sweep-second");
+        let out = scratch.at("out");
+        let options = ["--step", "reply to BLMOVE", "--faults", "process-crash", "--second"];
+        sweep(WORKER, &out, &[&["--case", "recovery"], &options[..]].concat()).exits(1);
+        let records = records_in(&out);
+        let first = "reply to BLMOVE orders from queue1";
+        let expected =
+            [[first, "LPOP taken to queue1"], [first, "reply to LPOP taken from queue1"]];
+        assert_eq!(steps_with(&records, Status::Broken), expected);
     }
 }

@@ -44,21 +44,6 @@ fn a_missing_fsync_is_found_within_five_runs_whatever_the_seed() {
 
 #[test]
 #[ignore = "gate"]
-fn bugs_that_need_two_faults_are_found_shrunk_and_reproduced() {
-    let store = store(|_| ());
-    let explored = store.clone().variants(&VARIANTS[2..6]).explore(aimed(150).shrink_runs(15));
-    for case in explored.cases() {
-        println!("{} runs: {}", case.runs(), case.reproduction());
-        assert!(case.status() == Status::Broken && case.example().counts.lost > 0, "{case}");
-        assert!(case.example().faults.len() <= 2, "{case}");
-        let pasted = paste(store.clone(), &case.reproduction()).run();
-        let [again] = pasted.records() else { panic!("not one run") };
-        assert_eq!((again.status, &again.trace_hash), (Status::Broken, &case.example().trace_hash));
-    }
-}
-
-#[test]
-#[ignore = "gate"]
 fn a_correct_store_holds_under_every_kind_of_fault_on_any_number_of_threads() {
     let store = store(|_| ());
     let [one, five] = [1, 5].map(|threads| store.explore(aimed(75).threads(threads)));
@@ -101,4 +86,26 @@ fn a_bug_beyond_the_fault_model_is_not_reached() {
     assert_eq!(buggy.explore(crashes()).cases()[0].status(), Status::Broken);
     buggy.explore(crashes().at_most_faults(1)).assert_held();
     buggy.explore(crashes().targets(&["a <-> *"])).assert_held();
+}
+
+mod wide {
+    use super::*;
+
+    #[test]
+    #[ignore = "wide"]
+    fn bugs_that_need_two_faults_are_found_shrunk_and_reproduced() {
+        let store = store(|_| ());
+        let explored = store.clone().variants(&VARIANTS[2..6]).explore(aimed(150).shrink_runs(15));
+        for case in explored.cases() {
+            println!("{} runs: {}", case.runs(), case.reproduction());
+            assert!(case.status() == Status::Broken && case.example().counts.lost > 0, "{case}");
+            assert!(case.example().faults.len() <= 2, "{case}");
+            let pasted = paste(store.clone(), &case.reproduction()).run();
+            let [again] = pasted.records() else { panic!("not one run") };
+            assert_eq!(
+                (again.status, &again.trace_hash),
+                (Status::Broken, &case.example().trace_hash)
+            );
+        }
+    }
 }

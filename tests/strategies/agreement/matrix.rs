@@ -179,12 +179,6 @@ fn every_fault_on(name: &str, seeds: u64) {
     }
 }
 
-#[test]
-#[ignore = "gate"]
-fn the_worlds_agree_with_a_tick_of_5_ms_and_slow_links() {
-    every_fault_on("a tick of 5 ms, slow links", seeds(10));
-}
-
 /// Options that change where state is saved and which messages replicas exchange.
 fn the_worlds_agree_with_other_options(effort: Effort) {
     let fault = FAULTS[2].1;
@@ -220,36 +214,6 @@ fn both_worlds_give_up_a_stuck_run_at_the_same_tick() {
     }
 }
 
-/// Runs on turmoil are the same to the nanosecond, so the closed formulas hold there too. These are
-/// the basic cases of the golden scenario, on a shorter stream.
-#[test]
-#[ignore = "gate"]
-fn the_worlds_agree_on_golden_cases_at_five_phases() {
-    let golden = load("scenarios/golden.toml");
-    let base = golden.cases.iter().filter(|case| {
-        let config = &case.config;
-        config.faults.len() == 1 && config.service_ns.values().any(|ns| ns % 1_000 != 0)
-    });
-    let mut rows = 0;
-    for case in base {
-        let mut case = case.clone();
-        let InputConfig::Generated { tuples, .. } = &mut case.config.input else {
-            panic!("golden rows are generated");
-        };
-        *tuples = 3_000;
-        let start = Time(1_000_000_000);
-        let span = Time(1_000_000_000);
-        case.config.faults[0].at = FaultAt::Strata { strata: 5, start, span };
-        assert_eq!(strata(&case.config.faults), Some(5));
-        for stratum in 0..5 {
-            let told = agreed(&plan(&case.config, 0, stratum)).err();
-            assert_eq!(told, None, "{}, stratum {stratum}", case.name);
-        }
-        rows += 1;
-    }
-    assert!(rows >= 5, "{rows} rows");
-}
-
 mod wide {
     use super::*;
 
@@ -269,5 +233,41 @@ mod wide {
     #[ignore = "wide"]
     fn the_worlds_agree_with_two_instances_and_jitter() {
         every_fault_on("two instances, jitter", seeds(10));
+    }
+
+    #[test]
+    #[ignore = "wide"]
+    fn the_worlds_agree_with_a_tick_of_5_ms_and_slow_links() {
+        every_fault_on("a tick of 5 ms, slow links", seeds(10));
+
+        /// Runs on turmoil are the same to the nanosecond, so the closed formulas hold there too. These are
+        /// the basic cases of the golden scenario, on a shorter stream.
+        #[test]
+        #[ignore = "wide"]
+        fn the_worlds_agree_on_golden_cases_at_five_phases() {
+            let golden = load("scenarios/golden.toml");
+            let base = golden.cases.iter().filter(|case| {
+                let config = &case.config;
+                config.faults.len() == 1 && config.service_ns.values().any(|ns| ns % 1_000 != 0)
+            });
+            let mut rows = 0;
+            for case in base {
+                let mut case = case.clone();
+                let InputConfig::Generated { tuples, .. } = &mut case.config.input else {
+                    panic!("golden rows are generated");
+                };
+                *tuples = 3_000;
+                let start = Time(1_000_000_000);
+                let span = Time(1_000_000_000);
+                case.config.faults[0].at = FaultAt::Strata { strata: 5, start, span };
+                assert_eq!(strata(&case.config.faults), Some(5));
+                for stratum in 0..5 {
+                    let told = agreed(&plan(&case.config, 0, stratum)).err();
+                    assert_eq!(told, None, "{}, stratum {stratum}", case.name);
+                }
+                rows += 1;
+            }
+            assert!(rows >= 5, "{rows} rows");
+        }
     }
 }

@@ -130,16 +130,22 @@ fn an_outage_whose_late_events_cannot_be_planned_does_not_hold() {
     }
 }
 
-#[test]
-#[ignore = "gate"]
-fn a_stepped_fault_meets_the_short_time_in_which_it_makes_events_late() {
-    let reorder = REORDER.replace("100ms", "20ms").replace("30%", "100%");
-    let reorder =
-        reorder.replace("'200ms', for = '400ms'", "{ stepped_from = '1s' }, for = '30ms'");
-    let outage = "{ pause = { node = 'in/1' }, at = { stepped_from = '1s' }, for = '80ms' }";
-    for keys in [format!("source.dedup = 'id'\nfault = [{reorder}]"), partitioned("20ms", outage)] {
-        let job = text("kind = 'tumbling-window', window = '4s'", &keys).replace("800", "7000");
-        let records = crate::support::campaign(&scenario(&job)).records;
-        assert!(records.iter().any(|record| miscounted(record).0 > 0), "{keys}");
+mod wide {
+    use super::*;
+
+    #[test]
+    #[ignore = "wide"]
+    fn a_stepped_fault_meets_the_short_time_in_which_it_makes_events_late() {
+        let reorder = REORDER.replace("100ms", "20ms").replace("30%", "100%");
+        let reorder =
+            reorder.replace("'200ms', for = '400ms'", "{ stepped_from = '1s' }, for = '30ms'");
+        let outage = "{ pause = { node = 'in/1' }, at = { stepped_from = '1s' }, for = '80ms' }";
+        for keys in
+            [format!("source.dedup = 'id'\nfault = [{reorder}]"), partitioned("20ms", outage)]
+        {
+            let job = text("kind = 'tumbling-window', window = '4s'", &keys).replace("800", "7000");
+            let records = crate::support::campaign(&scenario(&job)).records;
+            assert!(records.iter().any(|record| miscounted(record).0 > 0), "{keys}");
+        }
     }
 }

@@ -144,15 +144,6 @@ fn every_planted_bug_is_hunted_once() {
     assert_eq!(hunted, all);
 }
 
-#[test]
-#[ignore = "gate"]
-fn swarms_find_most_planted_bugs() {
-    for hunt in HUNTS {
-        let (record, runs) = hunt.found().unwrap_or_else(|| panic!("{} escapes", hunt.bug));
-        println!("{}: by a swarm, after {runs} runs: {}", hunt.bug, record.reasons.join("; "));
-    }
-}
-
 mod wide {
     use super::*;
 
@@ -170,6 +161,15 @@ mod wide {
                     record.replay
                 );
             }
+        }
+    }
+
+    #[test]
+    #[ignore = "wide"]
+    fn swarms_find_most_planted_bugs() {
+        for hunt in HUNTS {
+            let (record, runs) = hunt.found().unwrap_or_else(|| panic!("{} escapes", hunt.bug));
+            println!("{}: by a swarm, after {runs} runs: {}", hunt.bug, record.reasons.join("; "));
         }
     }
 }

@@ -45,44 +45,54 @@ fn keys_that_a_rescaling_leaves_behind_are_found_beside_a_redelivery() {
     assert_eq!(judge(&scenario, &scenario.cases[0], 0).status, Status::Broken);
 }
 
-#[test]
-#[ignore = "gate"]
-fn every_bug_that_loses_state_is_found_beside_a_redelivery() {
-    let mut tried = Vec::new();
-    let mut problems = Vec::new();
-    for bug in ALL {
-        let path = format!("scenarios/planted/{}.toml", bug.name);
-        let text = text_of(&path);
-        let records = |text: &str| campaign(&parse(text, &path)).records;
-        if !records(&text).iter().any(loses_inputs) {
-            continue;
+mod wide {
+    use super::*;
+
+    #[test]
+    #[ignore = "wide"]
+    fn every_bug_that_loses_state_is_found_beside_a_redelivery() {
+        let mut tried = Vec::new();
+        let mut problems = Vec::new();
+        for bug in ALL {
+            let path = format!("scenarios/planted/{}.toml", bug.name);
+            let text = text_of(&path);
+            let records = |text: &str| campaign(&parse(text, &path)).records;
+            if !records(&text).iter().any(loses_inputs) {
+                continue;
+            }
+            tried.push(bug.name);
+            // Some bugs lose inputs only because deduplication drops what they have reordered.
+            let unprotected = without_deduplication(&text);
+            let counts_copies = records(&unprotected).iter().any(loses_inputs);
+            let mut scenario =
+                with_redelivery(if counts_copies { &unprotected } else { &text }, &path);
+            let buggy = records(&scenario.to_string());
+            // A run that the bug leaves stuck has no account, and shows its loss in the outputs.
+            let is_stuck = |it: &Record| {
+                it.status == Status::Broken && !it.observed.settles && it.counts.lost > 0
+            };
+            if !buggy.iter().any(|it| loses_inputs(it) || is_stuck(it)) {
+                let runs: Vec<_> = buggy
+                    .iter()
+                    .map(|it| (it.status, aftermath_record::words::happened(it)))
+                    .collect();
+                problems.push(format!("{} is hidden: {runs:?}", bug.name));
+            }
+            scenario.remove("plant");
+            let honest = records(&scenario.to_string());
+            if let Some(broken) = honest.iter().find(|it| it.claim_status() == Status::Broken) {
+                problems.push(format!("{} breaks without its bug: {:?}", bug.name, broken.reasons));
+            }
+            if counts_copies
+                && !honest
+                    .iter()
+                    .any(|it| it.counts.inputs.is_some_and(|inputs| inputs.repeated > 0))
+            {
+                problems.push(format!("{} had no repeats beside it", bug.name));
+            }
         }
-        tried.push(bug.name);
-        // Some bugs lose inputs only because deduplication drops what they have reordered.
-        let unprotected = without_deduplication(&text);
-        let counts_copies = records(&unprotected).iter().any(loses_inputs);
-        let mut scenario = with_redelivery(if counts_copies { &unprotected } else { &text }, &path);
-        let buggy = records(&scenario.to_string());
-        // A run that the bug leaves stuck has no account, and shows its loss in the outputs.
-        let is_stuck =
-            |it: &Record| it.status == Status::Broken && !it.observed.settles && it.counts.lost > 0;
-        if !buggy.iter().any(|it| loses_inputs(it) || is_stuck(it)) {
-            let runs: Vec<_> =
-                buggy.iter().map(|it| (it.status, aftermath_record::words::happened(it))).collect();
-            problems.push(format!("{} is hidden: {runs:?}", bug.name));
-        }
-        scenario.remove("plant");
-        let honest = records(&scenario.to_string());
-        if let Some(broken) = honest.iter().find(|it| it.claim_status() == Status::Broken) {
-            problems.push(format!("{} breaks without its bug: {:?}", bug.name, broken.reasons));
-        }
-        if counts_copies
-            && !honest.iter().any(|it| it.counts.inputs.is_some_and(|inputs| inputs.repeated > 0))
-        {
-            problems.push(format!("{} had no repeats beside it", bug.name));
-        }
+        println!("{} bugs lose state: {tried:?}", tried.len());
+        assert!(problems.is_empty(), "{}", problems.join("\n"));
+        assert!(tried.contains(&"delta-skipped") && tried.contains(&"no-state-copy"), "{tried:?}");
     }
-    println!("{} bugs lose state: {tried:?}", tried.len());
-    assert!(problems.is_empty(), "{}", problems.join("\n"));
-    assert!(tried.contains(&"delta-skipped") && tried.contains(&"no-state-copy"), "{tried:?}");
 }

@@ -55,21 +55,6 @@ fn a_sample_is_written_as_the_whole_job() {
 }
 
 #[test]
-#[ignore = "gate"]
-fn two_samples_of_the_clickstream_agree() {
-    let text = text_of("scenarios/clickstream.toml");
-    assert!(text.lines().count() <= 45);
-    let [small, large] = [text.clone(), text.replace("scale = 1_000", "scale = 100")].map(|text| {
-        let scenario = parse(&text, "scenarios/clickstream.toml");
-        judge(&scenario, &scenario.cases[1], 0)
-    });
-    assert_eq!((small.conditions.scale, large.conditions.scale), (Some(1_000), Some(100)));
-    use Quantity::{BytesPerHopPpm, Expected, NormalAgain, SavedBytes, Stopped};
-    let quantities = [Stopped, NormalAgain, Expected, SavedBytes, BytesPerHopPpm];
-    assert_within_5_percent(&quantities, &large, &small);
-}
-
-#[test]
 fn a_sample_that_is_too_large_or_too_small_is_rejected() {
     let changed = |scale, from: &str, to: &str| read(&job(scale).replace(from, to));
     wrong(changed(1, "20_000", "90_000_000"), &["from 1 to 5000000", "write scale = 1000"]);
@@ -146,5 +131,25 @@ fn no_new_output_comes_before_the_replay_of_all_partitions() {
             downtime.is_some_and(|ns| (15 * SECOND..20 * SECOND).contains(&ns)),
             "{downtime:?}"
         );
+    }
+}
+
+mod wide {
+    use super::*;
+
+    #[test]
+    #[ignore = "wide"]
+    fn two_samples_of_the_clickstream_agree() {
+        let text = text_of("scenarios/clickstream.toml");
+        assert!(text.lines().count() <= 45);
+        let [small, large] =
+            [text.clone(), text.replace("scale = 1_000", "scale = 100")].map(|text| {
+                let scenario = parse(&text, "scenarios/clickstream.toml");
+                judge(&scenario, &scenario.cases[1], 0)
+            });
+        assert_eq!((small.conditions.scale, large.conditions.scale), (Some(1_000), Some(100)));
+        use Quantity::{BytesPerHopPpm, Expected, NormalAgain, SavedBytes, Stopped};
+        let quantities = [Stopped, NormalAgain, Expected, SavedBytes, BytesPerHopPpm];
+        assert_within_5_percent(&quantities, &large, &small);
     }
 }

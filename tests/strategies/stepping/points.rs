@@ -215,9 +215,13 @@ fn a_fault_at_an_earlier_checkpoint_of_a_window_is_tried() {
     assert!(missed.is_empty(), "{missed:#?}");
 }
 
-#[test]
-#[ignore = "gate"]
-fn no_protocol_point_has_a_loss_or_a_time_that_the_steps_miss() {
-    let missed: Vec<String> = seed_range(6).flat_map(missed).collect();
-    assert!(missed.is_empty(), "{missed:#?}");
+mod wide {
+    use super::*;
+
+    #[test]
+    #[ignore = "wide"]
+    fn no_protocol_point_has_a_loss_or_a_time_that_the_steps_miss() {
+        let missed: Vec<String> = seed_range(6).flat_map(missed).collect();
+        assert!(missed.is_empty(), "{missed:#?}");
+    }
 }

@@ -122,39 +122,44 @@ fn windowed(seed: u64, phases: &str) -> String {
 }
 
 #[test]
-#[ignore = "gate"]
-fn every_seed_finds_the_worst_offset_between_checkpoints_and_windows() {
-    for seed in 0..3 {
-        let (row, _) = run(&windowed(seed, ""));
-        // The window that closes at the fault waits for the restart and for 10 s of input, which
-        // take 5 s. The backlog of 12 s shrinks by a second each second, so a window that closes
-        // nearly 14 s after the fault is still late.
-        let worst =
-            [Quantity::Stopped, Quantity::NormalAgain].map(|it| row[it].max as f64 / SECOND);
-        assert!(
-            (6.8..7.2).contains(&worst[0]) && (13.6..14.2).contains(&worst[1]),
-            "{seed}: {worst:?}"
-        );
-    }
-}
-
-#[test]
-#[ignore = "gate"]
-fn the_results_of_a_window_that_closes_just_before_a_barrier_miss_their_commit_soonest() {
-    let (row, _) =
-        run(&windowed(0, "").replace("sink.reads", "sink.kind = 'transactional'\nsink.reads"));
-    // The restart and the replay of two intervals take 12 s. So after a fault 2 s before a barrier,
-    // the results that are due at the next barrier miss it, and are committed 10 s later.
-    let recovery = row[Quantity::NormalAgain].max as f64 / SECOND;
-    assert!((21.2..22.2).contains(&recovery), "{recovery}");
-    assert_eq!(row.stepping, Some(Stepping::Whole));
-}
-
-#[test]
 fn an_offset_that_the_scenario_fixes_stays_as_it_is() {
     let (row, records) = run(&windowed(0, ", phases.checkpoint = '5s'"));
     assert!(records.iter().all(|run| run.step.is_some_and(|it| it.checkpoint_phase_ns.is_none())));
     // A window closes 5 s after a checkpoint, and their replay takes 2.5 s.
     let downtime = row[Quantity::Stopped].max as f64 / SECOND;
     assert!((4.3..4.7).contains(&downtime), "{downtime}");
+}
+
+mod wide {
+    use super::*;
+
+    #[test]
+    #[ignore = "wide"]
+    fn every_seed_finds_the_worst_offset_between_checkpoints_and_windows() {
+        for seed in 0..3 {
+            let (row, _) = run(&windowed(seed, ""));
+            // The window that closes at the fault waits for the restart and for 10 s of input, which
+            // take 5 s. The backlog of 12 s shrinks by a second each second, so a window that closes
+            // nearly 14 s after the fault is still late.
+            let worst =
+                [Quantity::Stopped, Quantity::NormalAgain].map(|it| row[it].max as f64 / SECOND);
+            assert!(
+                (6.8..7.2).contains(&worst[0]) && (13.6..14.2).contains(&worst[1]),
+                "{seed}: {worst:?}"
+            );
+        }
+
+        #[test]
+        #[ignore = "wide"]
+        fn the_results_of_a_window_that_closes_just_before_a_barrier_miss_their_commit_soonest() {
+            let (row, _) =
+                run(&windowed(0, "")
+                    .replace("sink.reads", "sink.kind = 'transactional'\nsink.reads"));
+            // The restart and the replay of two intervals take 12 s. So after a fault 2 s before a barrier,
+            // the results that are due at the next barrier miss it, and are committed 10 s later.
+            let recovery = row[Quantity::NormalAgain].max as f64 / SECOND;
+            assert!((21.2..22.2).contains(&recovery), "{recovery}");
+            assert_eq!(row.stepping, Some(Stepping::Whole));
+        }
+    }
 }

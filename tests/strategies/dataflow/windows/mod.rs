@@ -160,11 +160,15 @@ fn a_sample_has_the_results_of_the_whole_job() {
     }
 }
 
-#[test]
-#[ignore = "gate"]
-fn no_strategy_is_broken_behind_a_window_and_the_worlds_agree() {
-    let scenario = "tests/strategies/dataflow/windows/drawn.toml";
-    let scratch = Scratch::new("drawn-windows");
-    let out = scratch.at("out");
-    aftermath(&["run", scenario, "--world", "both", "--out", &out]).exits(0);
+mod wide {
+    use super::*;
+
+    #[test]
+    #[ignore = "wide"]
+    fn no_strategy_is_broken_behind_a_window_and_the_worlds_agree() {
+        let scenario = "tests/strategies/dataflow/windows/drawn.toml";
+        let scratch = Scratch::new("drawn-windows");
+        let out = scratch.at("out");
+        aftermath(&["run", scenario, "--world", "both", "--out", &out]).exits(0);
+    }
 }
