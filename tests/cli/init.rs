@@ -35,28 +35,6 @@ fn init_and_run(scratch: &Scratch, init: &[&str]) -> Ran {
 }
 
 #[test]
-#[ignore = "gate"]
-fn the_default_is_the_main_example() {
-    let scratch = Scratch::new("init-flights");
-    let ran = init_and_run(&scratch, &["init"]).exits(0);
-    assert!(scratch.path().join("aftermath-out/report.html").is_file());
-    let out = scratch.at("original");
-    let original = aftermath(&["run", "scenarios/flights.toml", "--seeds", "1..2", "--out", &out]);
-    let table = |ran: &Ran| -> Vec<String> {
-        let rows = ran.stdout.lines().skip_while(|line| !line.contains("duplicates"));
-        rows.take(8).map(String::from).collect()
-    };
-    assert_eq!(table(&ran).len(), 8, "{}", ran.stdout);
-    assert_eq!(table(&ran), table(&original.exits(0)));
-
-    let scenario = fs::read_to_string(scratch.at("flights.toml")).unwrap();
-    assert_eq!(format!("#:schema schema.json\n{scenario}"), text_of("scenarios/flights.toml"));
-    let credit = fs::read_to_string(scratch.at("data/flights-credit.md")).unwrap();
-    let source = credit.lines().find_map(|line| line.strip_prefix("Source: ")).unwrap();
-    assert!(text_of("scenarios/data/README.md").contains(source.trim_end_matches('.')));
-}
-
-#[test]
 fn the_data_template_runs() {
     let ran = init_and_run(&Scratch::new("init-data"), &["init", "data"]).exits(0);
     assert!(ran.stdout.contains("1,264 outputs"), "{}", ran.stdout);
@@ -248,5 +226,28 @@ mod wide {
     fn the_tradeoff_template_runs() {
         let ran = init_and_run(&Scratch::new("init-tradeoff"), &["init", "tradeoff"]).exits(0);
         assert!(ran.stdout.contains("timing.interval=250ms"), "{}", ran.stdout);
+    }
+
+    #[test]
+    #[ignore = "wide"]
+    fn the_default_is_the_main_example() {
+        let scratch = Scratch::new("init-flights");
+        let ran = init_and_run(&scratch, &["init"]).exits(0);
+        assert!(scratch.path().join("aftermath-out/report.html").is_file());
+        let out = scratch.at("original");
+        let original =
+            aftermath(&["run", "scenarios/flights.toml", "--seeds", "1..2", "--out", &out]);
+        let table = |ran: &Ran| -> Vec<String> {
+            let rows = ran.stdout.lines().skip_while(|line| !line.contains("duplicates"));
+            rows.take(8).map(String::from).collect()
+        };
+        assert_eq!(table(&ran).len(), 8, "{}", ran.stdout);
+        assert_eq!(table(&ran), table(&original.exits(0)));
+
+        let scenario = fs::read_to_string(scratch.at("flights.toml")).unwrap();
+        assert_eq!(format!("#:schema schema.json\n{scenario}"), text_of("scenarios/flights.toml"));
+        let credit = fs::read_to_string(scratch.at("data/flights-credit.md")).unwrap();
+        let source = credit.lines().find_map(|line| line.strip_prefix("Source: ")).unwrap();
+        assert!(text_of("scenarios/data/README.md").contains(source.trim_end_matches('.')));
     }
 }

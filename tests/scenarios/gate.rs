@@ -42,8 +42,6 @@ macro_rules! commands_pass {
 
 commands_pass! {
     "gate";
-    both_worlds_agree_on_the_main_example:
-        "run scenarios/flights.toml --world both --seeds 0..2",
     the_main_example_equals_its_baseline:
         "check scenarios/flights.toml --seeds 0..2 --baseline scenarios/baselines/flights.toml",
     two_failures_break_no_claim:
@@ -93,6 +91,8 @@ mod wide {
 
     commands_pass! {
         "wide";
+        both_worlds_agree_on_the_main_example:
+            "run scenarios/flights.toml --world both --seeds 0..2",
         both_worlds_agree_on_random_schedules:
             "run scenarios/swarm.toml --world both --seeds 0..8",
         both_worlds_agree_on_nexmark:

@@ -245,41 +245,6 @@ fn read(text: &str, entry: &ServiceEntry) -> Result<config::Scenario, String> {
 }
 
 #[test]
-#[ignore = "gate"]
-fn a_swarm_and_drawn_settings_can_be_pasted_and_shrunk() {
-    let entry = relays();
-    let scratch = Scratch::new("service-swarm");
-    let run =
-        |text: &str| Scenario::load(scratch.write("s.toml", text)).with_service(entry.clone());
-    let text = format!(
-        "{RELAY}[draw]\n'network.latency' = ['1ms', '9ms']\n[faults.swarm]\nkinds = ['pause']\n"
-    );
-    let results = run(&text).run();
-    let schedules = results.records().iter().map(|run| run.schedule.clone().expect("it is drawn"));
-    let schedules = Vec::from_iter(schedules);
-    for latency in ["[\"1ms\"]", "[\"9ms\"]"] {
-        assert!(schedules.iter().any(|schedule| schedule.contains(latency)), "{schedules:?}");
-    }
-    for (record, schedule) in results.records().iter().zip(&schedules) {
-        let seed = record.run.seed;
-        let pasted = run(&format!("{RELAY}{schedule}")).seeds(seed..seed + 1).run();
-        assert_eq!(pasted.records()[0].trace_hash, record.trace_hash, "{schedule}");
-        assert_eq!(record.setting, results.records()[0].setting);
-    }
-
-    // Exactly once is claimed, and a pause makes the client retry.
-    let broken =
-        results.records().iter().find(|run| run.status == Status::Broken).expect("a retry");
-    let scenario = read(&text, &entry).unwrap();
-    let path = scratch.path().join("small.toml");
-    let limits =
-        Limits { budget: 30, path: &path, stop: &AtomicBool::new(false), progress: &|_| () };
-    let id = RunId { seed: broken.run.seed, stratum: None };
-    let shrunk = shrink(&scenario, &scenario.services[0], id, &limits).expect("it is broken");
-    assert_eq!(shrunk.after.faults, 1, "{}", shrunk.text);
-}
-
-#[test]
 fn a_swarm_without_a_target_is_inconclusive() {
     let entry = relays();
     let scratch = Scratch::new("idle-swarm");
@@ -375,16 +340,52 @@ mod wide {
             );
         }
         store.explore(aimed(20)).assert_held();
+    }
 
-        #[test]
-        #[ignore = "wide"]
-        fn the_result_does_not_depend_on_the_number_of_threads() {
-            let relays = Scenario::of(relays()).claims(Guarantee::AtMostOnce).inputs(10, 25);
-            let exploration = Exploration::runs(60).only(&["message-loss", "pause"]).shrink_runs(5);
-            let [one, five] =
-                [1, 5].map(|threads| relays.explore(exploration.clone().threads(threads)));
-            assert!(one.cases().iter().all(|case| case.status() == Status::Broken), "{one}");
-            assert_eq!(one.to_string(), five.to_string());
+    #[test]
+    #[ignore = "wide"]
+    fn the_result_does_not_depend_on_the_number_of_threads() {
+        let relays = Scenario::of(relays()).claims(Guarantee::AtMostOnce).inputs(10, 25);
+        let exploration = Exploration::runs(60).only(&["message-loss", "pause"]).shrink_runs(5);
+        let [one, five] =
+            [1, 5].map(|threads| relays.explore(exploration.clone().threads(threads)));
+        assert!(one.cases().iter().all(|case| case.status() == Status::Broken), "{one}");
+        assert_eq!(one.to_string(), five.to_string());
+    }
+
+    #[test]
+    #[ignore = "wide"]
+    fn a_swarm_and_drawn_settings_can_be_pasted_and_shrunk() {
+        let entry = relays();
+        let scratch = Scratch::new("service-swarm");
+        let run =
+            |text: &str| Scenario::load(scratch.write("s.toml", text)).with_service(entry.clone());
+        let text = format!(
+            "{RELAY}[draw]\n'network.latency' = ['1ms', '9ms']\n[faults.swarm]\nkinds = ['pause']\n"
+        );
+        let results = run(&text).run();
+        let schedules =
+            results.records().iter().map(|run| run.schedule.clone().expect("it is drawn"));
+        let schedules = Vec::from_iter(schedules);
+        for latency in ["[\"1ms\"]", "[\"9ms\"]"] {
+            assert!(schedules.iter().any(|schedule| schedule.contains(latency)), "{schedules:?}");
         }
+        for (record, schedule) in results.records().iter().zip(&schedules) {
+            let seed = record.run.seed;
+            let pasted = run(&format!("{RELAY}{schedule}")).seeds(seed..seed + 1).run();
+            assert_eq!(pasted.records()[0].trace_hash, record.trace_hash, "{schedule}");
+            assert_eq!(record.setting, results.records()[0].setting);
+        }
+
+        // Exactly once is claimed, and a pause makes the client retry.
+        let broken =
+            results.records().iter().find(|run| run.status == Status::Broken).expect("a retry");
+        let scenario = read(&text, &entry).unwrap();
+        let path = scratch.path().join("small.toml");
+        let limits =
+            Limits { budget: 30, path: &path, stop: &AtomicBool::new(false), progress: &|_| () };
+        let id = RunId { seed: broken.run.seed, stratum: None };
+        let shrunk = shrink(&scenario, &scenario.services[0], id, &limits).expect("it is broken");
+        assert_eq!(shrunk.after.faults, 1, "{}", shrunk.text);
     }
 }

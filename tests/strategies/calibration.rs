@@ -124,60 +124,67 @@ fn estimate(runs: &[Measures], nth: usize) -> (f64, f64) {
     (mean, T[(runs.len() - 2).min(T.len() - 1)] * (variance / count).sqrt())
 }
 
-#[test]
-#[ignore = "gate"]
-fn the_simulator_predicts_the_settings_that_it_was_not_fitted_to() {
-    let mut table = "| Engine and case | Fitted | Runs | Wait for output, s | Predicted | \
+mod wide {
+    use super::*;
+
+    #[test]
+    #[ignore = "wide"]
+    fn the_simulator_predicts_the_settings_that_it_was_not_fitted_to() {
+        let mut table = "| Engine and case | Fitted | Runs | Wait for output, s | Predicted | \
                      Duplicates | Predicted |\n|---|---|--:|--:|--:|--:|--:|\n"
-        .to_string();
-    let mut figures = ["downtime", "duplicates"].map(|_| {
-        ["predicted", "used for fitting"]
-            .map(|name| Series { name: name.into(), points: Vec::new() })
-    });
-    let mut misses = Vec::new();
-    for (is_fitted, case, file) in SETTINGS {
-        let (engine, recipe, title) = if file.ends_with(".yaml") {
-            ("flink", "flink-kafka", "Flink")
-        } else {
-            ("kafka-streams", "kafka-streams", "Streams")
-        };
-        let runs = real_runs(recipe, case);
-        assert!(runs.len() >= if is_fitted { 3 } else { 5 }, "{title}, {case}");
-        let predicted = simulated(engine, case, file, &runs);
-        let real = Vec::from_iter(runs.iter().map(|run| run.measures));
-        // The recipe lets that one case of Kafka Streams count too much.
-        let checks_counts = (title, case) != ("Streams", "at least once, killed");
-        for nth in (1..4).filter(|nth| *nth < 3 || checks_counts) {
-            let [real, predicted] = [&real, &predicted].map(|runs| estimate(runs, nth).0 == 0.0);
-            assert_eq!(real, predicted, "{title}, {case}: whether measure {nth} is 0");
-        }
-        let fitted = if is_fitted { "yes" } else { "no" };
-        table += &format!("| {title}: {case} | {fitted} | {} |", runs.len());
-        for (figure, (nth, digits)) in figures.iter_mut().zip([(0, 1), (2, 0)]) {
-            let (mean, half) = estimate(&real, nth);
-            let (predicted, _) = estimate(&predicted, nth);
-            if mean == 0.0 {
-                table += " 0 | 0 |";
-                continue;
+            .to_string();
+        let mut figures = ["downtime", "duplicates"].map(|_| {
+            ["predicted", "used for fitting"]
+                .map(|name| Series { name: name.into(), points: Vec::new() })
+        });
+        let mut misses = Vec::new();
+        for (is_fitted, case, file) in SETTINGS {
+            let (engine, recipe, title) = if file.ends_with(".yaml") {
+                ("flink", "flink-kafka", "Flink")
+            } else {
+                ("kafka-streams", "kafka-streams", "Streams")
+            };
+            let runs = real_runs(recipe, case);
+            assert!(runs.len() >= if is_fitted { 3 } else { 5 }, "{title}, {case}");
+            let predicted = simulated(engine, case, file, &runs);
+            let real = Vec::from_iter(runs.iter().map(|run| run.measures));
+            // The recipe lets that one case of Kafka Streams count too much.
+            let checks_counts = (title, case) != ("Streams", "at least once, killed");
+            for nth in (1..4).filter(|nth| *nth < 3 || checks_counts) {
+                let [real, predicted] =
+                    [&real, &predicted].map(|runs| estimate(runs, nth).0 == 0.0);
+                assert_eq!(real, predicted, "{title}, {case}: whether measure {nth} is 0");
             }
-            let error = 100.0 * (predicted / mean - 1.0);
-            table += &format!(
-                " {mean:.digits$} ± {half:.digits$} | {predicted:.digits$} ({error:+.0} %) |"
-            );
-            figure[usize::from(is_fitted)].points.push((mean, predicted));
-            let is_near = (predicted - mean).abs() <= half.max(0.2 * mean) && half <= 0.3 * mean;
-            misses.extend((!is_fitted && !is_near).then(|| format!("{title}, {case}")));
+            let fitted = if is_fitted { "yes" } else { "no" };
+            table += &format!("| {title}: {case} | {fitted} | {} |", runs.len());
+            for (figure, (nth, digits)) in figures.iter_mut().zip([(0, 1), (2, 0)]) {
+                let (mean, half) = estimate(&real, nth);
+                let (predicted, _) = estimate(&predicted, nth);
+                if mean == 0.0 {
+                    table += " 0 | 0 |";
+                    continue;
+                }
+                let error = 100.0 * (predicted / mean - 1.0);
+                table += &format!(
+                    " {mean:.digits$} ± {half:.digits$} | {predicted:.digits$} ({error:+.0} %) |"
+                );
+                figure[usize::from(is_fitted)].points.push((mean, predicted));
+                let is_near =
+                    (predicted - mean).abs() <= half.max(0.2 * mean) && half <= 0.3 * mean;
+                misses.extend((!is_fitted && !is_near).then(|| format!("{title}, {case}")));
+            }
+            table += "\n";
         }
-        table += "\n";
+        committed_between("docs/flink-accuracy.md", MARKS, &table);
+        for ((name, unit), series) in [("downtime", ", s"), ("duplicates", "")].iter().zip(figures)
+        {
+            let measure = if *name == "downtime" { "wait for output" } else { name };
+            let title = format!("Mean {measure} of each setting; the dashed lines are 20 % off");
+            let axes = (&*format!("measured{unit}"), &*format!("simulated{unit}"));
+            let figure = with_lines(name, &title, axes, &series, &[1.0, 0.8, 1.2]);
+            assert_eq!(figure.flaws(), [""; 0]);
+            committed(&format!("reports/pictures/predicted-{name}.svg"), &figure.svg().unwrap());
+        }
+        assert_eq!(misses, [""; 0], "{table}");
     }
-    committed_between("docs/flink-accuracy.md", MARKS, &table);
-    for ((name, unit), series) in [("downtime", ", s"), ("duplicates", "")].iter().zip(figures) {
-        let measure = if *name == "downtime" { "wait for output" } else { name };
-        let title = format!("Mean {measure} of each setting; the dashed lines are 20 % off");
-        let axes = (&*format!("measured{unit}"), &*format!("simulated{unit}"));
-        let figure = with_lines(name, &title, axes, &series, &[1.0, 0.8, 1.2]);
-        assert_eq!(figure.flaws(), [""; 0]);
-        committed(&format!("reports/pictures/predicted-{name}.svg"), &figure.svg().unwrap());
-    }
-    assert_eq!(misses, [""; 0], "{table}");
 }

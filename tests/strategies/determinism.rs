@@ -132,22 +132,6 @@ fn assert_same(
 }
 
 #[test]
-#[ignore = "gate"]
-fn two_processes_with_one_worker_and_with_two_write_the_same_bytes() {
-    let scratch = Scratch::new("two-processes");
-    let fault = "machine-loss = { node = \"count\" }";
-    let strata = "at = { strata = 7, start = \"100ms\", span = \"50ms\" }";
-    let stratified = format!("{SMALL}[[fault]]\n{fault}\n{strata}\n");
-    let stratified = scratch.write("stratified.toml", stratified);
-    let run = |jobs| {
-        let scenarios = ["run", HONEST, FLIGHTS, &stratified];
-        let options = ["--seeds", "3..4", "--world", "events", "--jobs", jobs];
-        outcome(&scratch, jobs, &[&scenarios[..], &options].concat())
-    };
-    assert_same(&run("1"), &run("2"));
-}
-
-#[test]
 fn every_seed_is_another_run() {
     let honest = support::parse(&(support::every_strategy() + &text_of(HONEST)), HONEST);
     for entry in Registry::built_in().iter() {
@@ -270,4 +254,24 @@ fn a_run_that_ends_early_differs_where_it_ends() {
     assert_eq!(shows(&difference, cut).trim(), "the run has ended");
     let difference = trace::first_difference(&b, &a).expect("b was cut");
     assert!(difference.starts_with("the run has ended"), "{difference}");
+}
+
+mod wide {
+    use super::*;
+
+    #[test]
+    #[ignore = "wide"]
+    fn two_processes_with_one_worker_and_with_two_write_the_same_bytes() {
+        let scratch = Scratch::new("two-processes");
+        let fault = "machine-loss = { node = \"count\" }";
+        let strata = "at = { strata = 7, start = \"100ms\", span = \"50ms\" }";
+        let stratified = format!("{SMALL}[[fault]]\n{fault}\n{strata}\n");
+        let stratified = scratch.write("stratified.toml", stratified);
+        let run = |jobs| {
+            let scenarios = ["run", HONEST, FLIGHTS, &stratified];
+            let options = ["--seeds", "3..4", "--world", "events", "--jobs", jobs];
+            outcome(&scratch, jobs, &[&scenarios[..], &options].concat())
+        };
+        assert_same(&run("1"), &run("2"));
+    }
 }

@@ -2,18 +2,6 @@
 
 use crate::support::{assert_passed, campaign, load};
 
-#[test]
-#[ignore = "gate"]
-fn measurements_follow_the_relations_of_theory() {
-    all_as_expected("scenarios/relations.toml", 1);
-}
-
-#[test]
-#[ignore = "gate"]
-fn every_strategy_affects_every_operator_class_as_theory_says() {
-    all_as_expected("scenarios/semantics.toml", 5);
-}
-
 /// Asserts that every case of the file compares some quantity and meets all its expectations.
 fn all_as_expected(path: &str, cases_min: usize) {
     let scenario = load(path);
@@ -26,4 +14,20 @@ fn all_as_expected(path: &str, cases_min: usize) {
     assert_passed(&outcome.cases);
     let compared = outcome.cases.iter().map(|case| case.checks.len()).sum::<usize>();
     assert!(compared >= cases_min, "{compared} comparisons");
+}
+
+mod wide {
+    use super::*;
+
+    #[test]
+    #[ignore = "wide"]
+    fn measurements_follow_the_relations_of_theory() {
+        all_as_expected("scenarios/relations.toml", 1);
+    }
+
+    #[test]
+    #[ignore = "wide"]
+    fn every_strategy_affects_every_operator_class_as_theory_says() {
+        all_as_expected("scenarios/semantics.toml", 5);
+    }
 }

@@ -271,51 +271,6 @@ fn the_expectations_of_a_case_stay_in_its_regression() {
 }
 
 #[test]
-#[ignore = "gate"]
-fn every_case_is_written_as_it_was_read() {
-    let mut cases = 0;
-    for path in scenarios() {
-        let scenario = load(&path);
-        for case in &scenario.cases {
-            let seed = scenario.seeds.start;
-            let drawn = plan(&case.config, seed, 0);
-            let faults = drawn.drawn.as_ref().map_or(&case.config.faults, |drawn| &drawn.faults);
-            let mut config = case.config.clone();
-            config.faults = settled(faults, &case.config, Seed(seed), 0);
-            config.swarm = None;
-            let run = case.expect.clone();
-            let folder = root().join("scenarios/planted");
-            let expect = Expect { run: run.run, observed: run.observed, ..Expect::default() };
-            let heading = Heading {
-                about: "a text with \"quotes\"\n",
-                seeds: scenario.seeds.clone(),
-                expect: &expect,
-                directory: &folder,
-            };
-            let text = write(&heading, &config);
-            let again = parse(&text, "scenarios/planted/again.toml");
-            assert_eq!(again.about, heading.about);
-            assert_eq!(again.seeds, scenario.seeds);
-            let [read] = &again.cases[..] else { panic!("{path}: one case was written:\n{text}") };
-            assert_eq!(read.expect.run, expect.run, "{path}:\n{text}");
-            let said = |config: &aftermath_scenario::config::RunConfig| {
-                let mut config = config.clone();
-                let file = match &mut config.input {
-                    InputConfig::Recorded(rows) => &mut Arc::make_mut(rows).file,
-                    InputConfig::Events(events) => &mut Arc::make_mut(events).file,
-                    _ => return format!("{config:?}"),
-                };
-                *file = std::fs::canonicalize(&*file).expect("the file exists");
-                format!("{config:?}")
-            };
-            assert_eq!(said(&read.config), said(&config), "{path}:\n{text}");
-            cases += 1;
-        }
-    }
-    assert!(cases > 200, "{cases} cases");
-}
-
-#[test]
 fn a_fault_with_numbered_draws_does_not_depend_on_other_faults() {
     // This fault ends before any message meets it.
     let idle = "[[fault]]\nheartbeat-loss = { between = [\"count\", \"count\"] }\n\
@@ -400,5 +355,53 @@ mod wide {
             assert_eq!(shrunk.record.status, Status::Broken);
             assert_eq!(shrunk.record.run.planted.as_deref(), Some(bug));
         }
+    }
+
+    #[test]
+    #[ignore = "wide"]
+    fn every_case_is_written_as_it_was_read() {
+        let mut cases = 0;
+        for path in scenarios() {
+            let scenario = load(&path);
+            for case in &scenario.cases {
+                let seed = scenario.seeds.start;
+                let drawn = plan(&case.config, seed, 0);
+                let faults =
+                    drawn.drawn.as_ref().map_or(&case.config.faults, |drawn| &drawn.faults);
+                let mut config = case.config.clone();
+                config.faults = settled(faults, &case.config, Seed(seed), 0);
+                config.swarm = None;
+                let run = case.expect.clone();
+                let folder = root().join("scenarios/planted");
+                let expect = Expect { run: run.run, observed: run.observed, ..Expect::default() };
+                let heading = Heading {
+                    about: "a text with \"quotes\"\n",
+                    seeds: scenario.seeds.clone(),
+                    expect: &expect,
+                    directory: &folder,
+                };
+                let text = write(&heading, &config);
+                let again = parse(&text, "scenarios/planted/again.toml");
+                assert_eq!(again.about, heading.about);
+                assert_eq!(again.seeds, scenario.seeds);
+                let [read] = &again.cases[..] else {
+                    panic!("{path}: one case was written:\n{text}")
+                };
+                assert_eq!(read.expect.run, expect.run, "{path}:\n{text}");
+                let said = |config: &aftermath_scenario::config::RunConfig| {
+                    let mut config = config.clone();
+                    let file = match &mut config.input {
+                        InputConfig::Recorded(rows) => &mut Arc::make_mut(rows).file,
+                        InputConfig::Events(events) => &mut Arc::make_mut(events).file,
+                        _ => return format!("{config:?}"),
+                    };
+                    *file = std::fs::canonicalize(&*file).expect("the file exists");
+                    format!("{config:?}")
+                };
+                assert_eq!(said(&read.config), said(&config), "{path}:\n{text}");
+                cases += 1;
+            }
+        }
+        assert!(cases > 200, "{cases} cases");
     }
 }

@@ -95,28 +95,6 @@ fn lasting() -> String {
 }
 
 #[test]
-#[ignore = "gate"]
-fn a_run_that_is_ended_early_has_the_verdict_of_the_whole_run() {
-    let scenario = parse(&lasting(), "scenarios/lasting.toml");
-    for case in &scenario.cases {
-        let all = Sweep { audit_millionths: 1_000_000, ..sweep_of(case) };
-        let swept = swept(&Sweep { limit: Some(70), ..all });
-        let label = case.config.label();
-        assert_eq!(sound(&label, &swept), 0, "{label}");
-        // Some kinds of points come only after the run has healed, and get no fault.
-        assert!(swept.found.iter().all(|found| found.audit.is_some() != found.late));
-        let early = swept.found.iter().filter(|found| found.early).count();
-        // Amnesia loses counts for ever, so its runs never agree with the run without faults again.
-        let never = label == "amnesia";
-        assert!(
-            never || early * 2 > swept.found.len(),
-            "{label}: {early} of {}",
-            swept.found.len()
-        );
-    }
-}
-
-#[test]
 fn wrong_outputs_still_on_the_wire_count_when_a_run_is_ended_early() {
     let window = "strategies = [\"amnesia\"]\n[protection]\ndedup = \"off\"\n[sink]\nreads = \"every-write\"\n";
     let text = format!("{window}{}", lasting().replace("count\"]", "window\"]"));
@@ -244,23 +222,45 @@ mod wide {
         assert!(written("1", &[]) == written("3", &[]));
         let pairs = ["--second", "--pairs", "100"];
         assert!(written("1", &pairs) == written("3", &pairs));
+    }
 
-        #[test]
-        #[ignore = "wide"]
-        fn honest_strategies_break_no_claim_when_two_machines_fail() {
-            let scenario = parse(SMALL, "scenarios/small.toml");
-            let mut covered = 0;
-            for case in &scenario.cases {
-                let sweep = Sweep { audit_millionths: 100_000, ..sweep_of(case) };
-                let swept = swept(&Sweep { pairs: Some(400), ..sweep });
-                let label = case.config.label();
-                assert_eq!(sound(&label, &swept), 0, "{label}");
-                assert!((101..=400).contains(&swept.found.len()), "{label}: {}", swept.found.len());
-                assert!(swept.found.iter().all(|found| found.failures.len() == 2));
-                let verdicts = swept.found.iter().filter_map(|found| found.verdict.as_ref());
-                covered += verdicts.filter(|verdict| verdict.covered).count();
-            }
-            assert!(covered > 100, "{covered}");
+    #[test]
+    #[ignore = "wide"]
+    fn honest_strategies_break_no_claim_when_two_machines_fail() {
+        let scenario = parse(SMALL, "scenarios/small.toml");
+        let mut covered = 0;
+        for case in &scenario.cases {
+            let sweep = Sweep { audit_millionths: 100_000, ..sweep_of(case) };
+            let swept = swept(&Sweep { pairs: Some(400), ..sweep });
+            let label = case.config.label();
+            assert_eq!(sound(&label, &swept), 0, "{label}");
+            assert!((101..=400).contains(&swept.found.len()), "{label}: {}", swept.found.len());
+            assert!(swept.found.iter().all(|found| found.failures.len() == 2));
+            let verdicts = swept.found.iter().filter_map(|found| found.verdict.as_ref());
+            covered += verdicts.filter(|verdict| verdict.covered).count();
+        }
+        assert!(covered > 100, "{covered}");
+    }
+
+    #[test]
+    #[ignore = "wide"]
+    fn a_run_that_is_ended_early_has_the_verdict_of_the_whole_run() {
+        let scenario = parse(&lasting(), "scenarios/lasting.toml");
+        for case in &scenario.cases {
+            let all = Sweep { audit_millionths: 1_000_000, ..sweep_of(case) };
+            let swept = swept(&Sweep { limit: Some(70), ..all });
+            let label = case.config.label();
+            assert_eq!(sound(&label, &swept), 0, "{label}");
+            // Some kinds of points come only after the run has healed, and get no fault.
+            assert!(swept.found.iter().all(|found| found.audit.is_some() != found.late));
+            let early = swept.found.iter().filter(|found| found.early).count();
+            // Amnesia loses counts for ever, so its runs never agree with the run without faults again.
+            let never = label == "amnesia";
+            assert!(
+                never || early * 2 > swept.found.len(),
+                "{label}: {early} of {}",
+                swept.found.len()
+            );
         }
     }
 }

@@ -158,23 +158,6 @@ fn the_files_name_both_failures_and_a_scenario_repeats_the_run() {
 }
 
 #[test]
-#[ignore = "gate"]
-fn a_swept_redelivery_reaches_the_process_that_a_crash_restarts() {
-    let scratch = Scratch::new("at-restart");
-    let planted = text_of("scenarios/planted/old-answer-taken.toml");
-    // The scenario keeps its three crashes, and the sweep supplies the redelivery.
-    let mut tables: Vec<&str> = planted.split("[[fault]]").collect();
-    tables.retain(|table| !table.contains("at_restart"));
-    let planted = tables.join("[[fault]]");
-    for (text, code) in [(planted.replace("plant =", "# plant ="), 0), (planted, 1)] {
-        let path = scratch.write("job.toml", text);
-        let out = scratch.at("out");
-        aftermath(&["sweep", &path, "--faults", "redelivery", "--limit", "80", "--out", &out])
-            .exits(code);
-    }
-}
-
-#[test]
 fn a_sweep_that_can_inject_nothing_does_not_pass() {
     let scratch = Scratch::new("nothing");
     let out = scratch.at("out");
@@ -233,5 +216,22 @@ mod wide {
         }
         assert_eq!(held_early.len(), FAULTS.len(), "{held_early:?}");
         assert_eq!(strategies.len(), Registry::built_in().iter().count());
+    }
+
+    #[test]
+    #[ignore = "wide"]
+    fn a_swept_redelivery_reaches_the_process_that_a_crash_restarts() {
+        let scratch = Scratch::new("at-restart");
+        let planted = text_of("scenarios/planted/old-answer-taken.toml");
+        // The scenario keeps its three crashes, and the sweep supplies the redelivery.
+        let mut tables: Vec<&str> = planted.split("[[fault]]").collect();
+        tables.retain(|table| !table.contains("at_restart"));
+        let planted = tables.join("[[fault]]");
+        for (text, code) in [(planted.replace("plant =", "# plant ="), 0), (planted, 1)] {
+            let path = scratch.write("job.toml", text);
+            let out = scratch.at("out");
+            aftermath(&["sweep", &path, "--faults", "redelivery", "--limit", "80", "--out", &out])
+                .exits(code);
+        }
     }
 }

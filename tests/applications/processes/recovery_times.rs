@@ -39,23 +39,6 @@ fn one_line(text: &str) -> String {
     Vec::from_iter(text.split_whitespace()).join(" ")
 }
 
-#[test]
-#[ignore = "gate"]
-fn the_worst_step_comes_just_before_a_checkpoint_takes_effect() {
-    let project = project("WORK = 'sleep', CHECKPOINT = '2'", STEPPED, "");
-    project.aftermath(&["run", "app.toml"]).exits(0);
-    let records = project.records();
-    let times = Vec::from_iter(records.iter().map(|record| ms(Quantity::NormalAgain, record)));
-    // These are 1,125 and 625 ms, less an input that came in time, and give or take a poll.
-    assert_within(*times.iter().max().unwrap(), 1_000..=1_200);
-    assert_within(*times.iter().min().unwrap(), 500..=700);
-    let steps = Vec::from_iter(records.iter().map(|record| record.step.unwrap()));
-    assert!(steps.len() == 10 && steps.iter().all(|step| !step.is_partial), "{steps:?}");
-    let faults = records.iter().flat_map(|record| &record.history.as_ref().unwrap().steps.faults);
-    let stages = Vec::from_iter(faults.map(|fault| fault.step.as_str()));
-    assert!(stages.contains(&"sync position.new") && stages.contains(&"rename position.new"));
-}
-
 /// The expected time follows from the CPU time that the same run has measured, so it fits any machine.
 #[test]
 #[ignore = "gate"]
@@ -181,5 +164,23 @@ mod wide {
                 std::fs::read_to_string(project.folder.at(&format!("aftermath-pick/{file}")));
             assert!(one_line(&text.unwrap()).to_lowercase().contains("plus cpu time"), "{file}");
         }
+    }
+
+    #[test]
+    #[ignore = "wide"]
+    fn the_worst_step_comes_just_before_a_checkpoint_takes_effect() {
+        let project = project("WORK = 'sleep', CHECKPOINT = '2'", STEPPED, "");
+        project.aftermath(&["run", "app.toml"]).exits(0);
+        let records = project.records();
+        let times = Vec::from_iter(records.iter().map(|record| ms(Quantity::NormalAgain, record)));
+        // These are 1,125 and 625 ms, less an input that came in time, and give or take a poll.
+        assert_within(*times.iter().max().unwrap(), 1_000..=1_200);
+        assert_within(*times.iter().min().unwrap(), 500..=700);
+        let steps = Vec::from_iter(records.iter().map(|record| record.step.unwrap()));
+        assert!(steps.len() == 10 && steps.iter().all(|step| !step.is_partial), "{steps:?}");
+        let faults =
+            records.iter().flat_map(|record| &record.history.as_ref().unwrap().steps.faults);
+        let stages = Vec::from_iter(faults.map(|fault| fault.step.as_str()));
+        assert!(stages.contains(&"sync position.new") && stages.contains(&"rename position.new"));
     }
 }

@@ -71,27 +71,32 @@ fn one_crash_brings_back_an_old_journal_unless_the_primary_checks() {
 }
 
 #[test]
-#[ignore = "gate"]
-fn a_small_id_cache_lets_a_resend_through() {
-    let pair = pair().option("ha_policy", "lock-manager").option("id_cache_size", "1");
-    assert_finds(pair, Exploration::runs(400), "duplicated");
-}
-
-#[test]
 fn a_replica_that_stores_its_sequence_too_early_loses_messages() {
     let pair = pair().option("ha_policy", "lock-manager").option("initial_sync", "1s");
     assert_finds(pair.option("bug", "sequence-before-sync"), Exploration::runs(200), "lost");
 }
 
-/// The backup needs one to two TTLs, so the mean of 100 runs is 1.5 of them, give or take 0.09.
-#[test]
-#[ignore = "gate"]
-fn a_silent_primary_is_noticed_after_one_and_a_half_ttls() {
-    let scenario = pair().option("connection_ttl", "1s").option("call_timeout", "100ms");
-    let results = scenario.fault("power-loss", "primary", "1s", "2500ms").seeds(0..100).run();
-    let downtime = |run| Quantity::Stopped.read(run).and_then(Number::exact).unwrap() as f64 / 1e9;
-    let downtimes = Vec::from_iter(results.records().iter().map(downtime));
-    assert!(downtimes.iter().all(|seconds| (0.8..2.5).contains(seconds)), "{downtimes:?}");
-    // The clients need up to 0.2 s more to come back.
-    assert!((1.41..1.79).contains(&(downtimes.iter().sum::<f64>() / 100.0)), "{downtimes:?}");
+mod wide {
+    use super::*;
+
+    /// The backup needs one to two TTLs, so the mean of 100 runs is 1.5 of them, give or take 0.09.
+    #[test]
+    #[ignore = "wide"]
+    fn a_silent_primary_is_noticed_after_one_and_a_half_ttls() {
+        let scenario = pair().option("connection_ttl", "1s").option("call_timeout", "100ms");
+        let results = scenario.fault("power-loss", "primary", "1s", "2500ms").seeds(0..100).run();
+        let downtime =
+            |run| Quantity::Stopped.read(run).and_then(Number::exact).unwrap() as f64 / 1e9;
+        let downtimes = Vec::from_iter(results.records().iter().map(downtime));
+        assert!(downtimes.iter().all(|seconds| (0.8..2.5).contains(seconds)), "{downtimes:?}");
+        // The clients need up to 0.2 s more to come back.
+        assert!((1.41..1.79).contains(&(downtimes.iter().sum::<f64>() / 100.0)), "{downtimes:?}");
+    }
+
+    #[test]
+    #[ignore = "wide"]
+    fn a_small_id_cache_lets_a_resend_through() {
+        let pair = pair().option("ha_policy", "lock-manager").option("id_cache_size", "1");
+        assert_finds(pair, Exploration::runs(400), "duplicated");
+    }
 }

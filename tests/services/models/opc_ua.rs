@@ -48,21 +48,8 @@ fn a_hot_backup_with_a_short_queue_loses_values() {
 }
 
 #[test]
-#[ignore = "gate"]
-fn a_mirror_with_a_short_queue_loses_values() {
-    assert!(matches!(damage("hot-and-mirrored", &[SHORT_QUEUE]), (1.., 0)));
-}
-
-#[test]
 fn a_hot_backup_repeats_values() {
     assert!(matches!(damage("hot-a", &[LONG_QUEUE]), (0, 1..)));
-}
-
-#[test]
-#[ignore = "gate"]
-fn an_initial_keep_alive_hides_the_loss_of_the_first_message() {
-    let bug = ("bug", "initial-keep-alive");
-    assert!(matches!(damage("hot-and-mirrored", &[LONG_QUEUE, bug]), (1..=3, 0)));
 }
 
 #[test]
@@ -78,4 +65,21 @@ fn two_merged_streams_hold() {
 #[test]
 fn a_mirror_holds_without_deduplication() {
     explore("hot-and-mirrored", &[LONG_QUEUE], 24).assert_held();
+}
+
+mod wide {
+    use super::*;
+
+    #[test]
+    #[ignore = "wide"]
+    fn a_mirror_with_a_short_queue_loses_values() {
+        assert!(matches!(damage("hot-and-mirrored", &[SHORT_QUEUE]), (1.., 0)));
+    }
+
+    #[test]
+    #[ignore = "wide"]
+    fn an_initial_keep_alive_hides_the_loss_of_the_first_message() {
+        let bug = ("bug", "initial-keep-alive");
+        assert!(matches!(damage("hot-and-mirrored", &[LONG_QUEUE, bug]), (1..=3, 0)));
+    }
 }

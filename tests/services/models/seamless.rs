@@ -83,12 +83,6 @@ fn the_bitmap_passes_a_late_copy() {
 
 #[test]
 #[ignore = "gate"]
-fn the_vector_passes_a_copy_that_arrives_after_its_reset() {
-    assert!(matches!(found(long_vector(), one_lan), (0, 1..)));
-}
-
-#[test]
-#[ignore = "gate"]
 fn a_history_of_two_loses_frames_that_arrive_on_both_paths() {
     assert!(matches!(found(model("vector"), delays), (1.., 0)));
 }
@@ -103,4 +97,14 @@ fn every_algorithm_discards_new_frames_after_a_reboot_without_silence() {
 #[test]
 fn a_watermark_that_never_forgets_discards_new_frames_despite_the_silence() {
     assert!(matches!(found(silent_watermark().option("bug", "never-forgets"), reboots), (1.., 0)));
+}
+
+mod wide {
+    use super::*;
+
+    #[test]
+    #[ignore = "wide"]
+    fn the_vector_passes_a_copy_that_arrives_after_its_reset() {
+        assert!(matches!(found(long_vector(), one_lan), (0, 1..)));
+    }
 }

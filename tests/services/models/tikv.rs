@@ -43,15 +43,6 @@ fn lease_reads_hold_while_leaders_hand_over() {
 
 #[test]
 #[ignore = "gate"]
-fn a_lease_that_is_kept_in_a_transfer_gives_stale_reads() {
-    let scenario =
-        tikv(ms(600)).option("shuffle_leader", "50ms").option("bug", "lease-kept-in-transfer");
-    let links = Exploration::runs(200).only(&["partition", "slow-link", "message-loss"]);
-    assert_finds_only_stale_reads(&scenario, links.at_most_faults(8));
-}
-
-#[test]
-#[ignore = "gate"]
 fn a_lease_as_long_as_the_election_timeout_gives_stale_reads() {
     let scenario = tikv(ms(600))
         .option("base_tick_interval", "200ms")
@@ -65,25 +56,38 @@ fn a_lease_as_long_as_the_election_timeout_gives_stale_reads() {
 }
 
 #[test]
-#[ignore = "gate"]
-fn clock_drift_gives_stale_lease_reads() {
-    // With these timers, more of the drawn partitions outlast an election.
-    let scenario = tikv(ms(300))
-        .option("base_tick_interval", "10ms")
-        .option("max_leader_lease", "90ms")
-        .option("routing", "fixed-peer")
-        .patience(ms(20))
-        .drain_within(ms(400));
-    let faults = Exploration::runs(200).only(&["clock-drift", "partition"]);
-    assert_finds_only_stale_reads(&scenario, faults.at_most_faults(20));
-}
-
-#[test]
 fn a_lease_that_tikv_5_refuses_loads_with_a_warning() {
     for (file, warns) in
         [("scenarios/ha/explore/tikv.toml", true), ("scenarios/ha/tikv.toml", false)]
     {
         let ran = crate::support::aftermath(&["run", file, "--seeds", "0..0"]).exits(4);
         assert_eq!(ran.stderr.contains("TiKV 5 and later refuse"), warns, "{}", ran.stderr);
+    }
+}
+
+mod wide {
+    use super::*;
+
+    #[test]
+    #[ignore = "wide"]
+    fn a_lease_that_is_kept_in_a_transfer_gives_stale_reads() {
+        let scenario =
+            tikv(ms(600)).option("shuffle_leader", "50ms").option("bug", "lease-kept-in-transfer");
+        let links = Exploration::runs(200).only(&["partition", "slow-link", "message-loss"]);
+        assert_finds_only_stale_reads(&scenario, links.at_most_faults(8));
+    }
+
+    #[test]
+    #[ignore = "wide"]
+    fn clock_drift_gives_stale_lease_reads() {
+        // With these timers, more of the drawn partitions outlast an election.
+        let scenario = tikv(ms(300))
+            .option("base_tick_interval", "10ms")
+            .option("max_leader_lease", "90ms")
+            .option("routing", "fixed-peer")
+            .patience(ms(20))
+            .drain_within(ms(400));
+        let faults = Exploration::runs(200).only(&["clock-drift", "partition"]);
+        assert_finds_only_stale_reads(&scenario, faults.at_most_faults(20));
     }
 }

@@ -48,33 +48,6 @@ fn a_transaction_is_oldest_if_a_window_closes_just_after_a_barrier() {
     assert!((8..=10).contains(&row[Quantity::Lost].max), "{:?}", row[Quantity::Lost]);
 }
 
-/// The first window closes just after the steps begin, so the faults before a close lie in the second
-/// one. A single fault at 53,899.27 ms, with checkpoints at the phase 230.27 ms, needs 8.353 s.
-#[test]
-#[ignore = "gate"]
-fn checkpoints_move_with_a_fault_that_goes_to_the_next_window() {
-    let job = "seeds = '0..1'
-        strategies = ['checkpoint-rollback']
-        input = { generated = { tuples = 1522, keys = 4 }, rate_per_s = 20 }
-        source.watermark_every = '100ms'
-        sink = { kind = 'transactional', reads = 'every-write' }
-        storage.latency = '8ms'
-        timing = { heartbeat = '400ms', misses = 2, redirect = '2600ms', interval = '1s' }
-        fault = [{ machine-loss.node = 'total', at.stepped_from = '40440ms' }]
-        [pipeline]
-        capacity_per_s.total = 40
-        [pipeline.operators]
-        in = { kind = 'source' }
-        total = { kind = 'tumbling-window', window = '20370ms', from = 'in' }
-        out = { kind = 'sink', from = 'total' }";
-    let with_longer_span = job.replace("'40440ms'", "'40440ms', at.span = '25s'");
-    for job in [job, &with_longer_span] {
-        let (row, _) = run(job);
-        let worst = row[Quantity::NormalAgain].max as f64 / SECOND;
-        assert!((8.353 / 1.02..=8.5).contains(&worst), "{worst} in {job}");
-    }
-}
-
 #[test]
 fn too_few_steps_for_all_stages_give_only_the_worst_found() {
     let job = committing("1m", &format!("{STEPPED}, at.steps = 8"));
@@ -148,18 +121,44 @@ mod wide {
                 "{seed}: {worst:?}"
             );
         }
+    }
 
-        #[test]
-        #[ignore = "wide"]
-        fn the_results_of_a_window_that_closes_just_before_a_barrier_miss_their_commit_soonest() {
-            let (row, _) =
-                run(&windowed(0, "")
-                    .replace("sink.reads", "sink.kind = 'transactional'\nsink.reads"));
-            // The restart and the replay of two intervals take 12 s. So after a fault 2 s before a barrier,
-            // the results that are due at the next barrier miss it, and are committed 10 s later.
-            let recovery = row[Quantity::NormalAgain].max as f64 / SECOND;
-            assert!((21.2..22.2).contains(&recovery), "{recovery}");
-            assert_eq!(row.stepping, Some(Stepping::Whole));
+    #[test]
+    #[ignore = "wide"]
+    fn the_results_of_a_window_that_closes_just_before_a_barrier_miss_their_commit_soonest() {
+        let (row, _) =
+            run(&windowed(0, "").replace("sink.reads", "sink.kind = 'transactional'\nsink.reads"));
+        // The restart and the replay of two intervals take 12 s. So after a fault 2 s before a barrier,
+        // the results that are due at the next barrier miss it, and are committed 10 s later.
+        let recovery = row[Quantity::NormalAgain].max as f64 / SECOND;
+        assert!((21.2..22.2).contains(&recovery), "{recovery}");
+        assert_eq!(row.stepping, Some(Stepping::Whole));
+    }
+
+    /// The first window closes just after the steps begin, so the faults before a close lie in the second
+    /// one. A single fault at 53,899.27 ms, with checkpoints at the phase 230.27 ms, needs 8.353 s.
+    #[test]
+    #[ignore = "wide"]
+    fn checkpoints_move_with_a_fault_that_goes_to_the_next_window() {
+        let job = "seeds = '0..1'
+        strategies = ['checkpoint-rollback']
+        input = { generated = { tuples = 1522, keys = 4 }, rate_per_s = 20 }
+        source.watermark_every = '100ms'
+        sink = { kind = 'transactional', reads = 'every-write' }
+        storage.latency = '8ms'
+        timing = { heartbeat = '400ms', misses = 2, redirect = '2600ms', interval = '1s' }
+        fault = [{ machine-loss.node = 'total', at.stepped_from = '40440ms' }]
+        [pipeline]
+        capacity_per_s.total = 40
+        [pipeline.operators]
+        in = { kind = 'source' }
+        total = { kind = 'tumbling-window', window = '20370ms', from = 'in' }
+        out = { kind = 'sink', from = 'total' }";
+        let with_longer_span = job.replace("'40440ms'", "'40440ms', at.span = '25s'");
+        for job in [job, &with_longer_span] {
+            let (row, _) = run(job);
+            let worst = row[Quantity::NormalAgain].max as f64 / SECOND;
+            assert!((8.353 / 1.02..=8.5).contains(&worst), "{worst} in {job}");
         }
     }
 }
