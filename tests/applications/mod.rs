@@ -1,14 +1,8 @@
 //! Applications: scenarios with inputs and outputs, which are judged by their reference runs.
 
-mod cases;
-mod generated_values;
-mod judge;
-mod model;
 #[cfg(all(
     feature = "real",
     target_os = "linux",
     any(target_arch = "x86_64", target_arch = "aarch64")
 ))]
 mod processes;
-mod stated_rows;
-mod together;

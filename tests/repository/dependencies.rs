@@ -80,9 +80,18 @@ fn backends_do_not_depend_on_the_runner() {
 
 #[test]
 fn only_dataflows_are_planned_and_judged_with_the_code_for_dataflows() {
-    // Without its feature `dataflows`, the runner still has the judge of applications.
     for package in ["aftermath-judge", "aftermath-runner", "aftermath-sim"] {
         let crates = crates(package);
         assert!(!ours(&crates).contains(&"streams"), "{package}: {crates:?}");
     }
+}
+
+#[test]
+fn the_judge_of_applications_knows_no_backend_and_no_command_line() {
+    let crates = crates("aftermath-application");
+    let backends = ["connectors", "interpose", "lockstep", "net", "queue", "real", "service"];
+    for name in backends.into_iter().chain(["harness", "runner"]) {
+        assert!(!ours(&crates).contains(&name), "{name}: {crates:?}");
+    }
+    assert!(!crates.iter().any(|name| name.starts_with("clap")), "{crates:?}");
 }

@@ -1,14 +1,13 @@
 //! Plans a run: a configuration and a seed become everything that the run depends on, as plain
-//! values. The plan of a dataflow builds on this, in `aftermath_streams::plan`.
+//! values. The plan of a dataflow builds on this, in `aftermath_streams::plan`, and so does that of an
+//! application, in `aftermath_application::plan`.
 //!
 //! | file | part |
 //! |---|---|
 //! | `workload`, `nexmark` | the inputs and their instants |
 //! | `instants`, `swarm` | the faults: written in the scenario, or drawn as a whole from the seed |
 //! | `service` | a run of a service or a cluster |
-//! | `application` | what a run of an application sends, and its reference runs |
 
-pub mod application;
 pub mod instants;
 #[cfg(feature = "nexmark")]
 mod nexmark;

@@ -1,6 +1,5 @@
 //! Plans a run of a service or a cluster: its inputs or its workload, and its faults.
 
-use super::application;
 use super::instants::{Instants, Ordinal, each_with_instant, with_instants};
 use super::workload::{instants, payloads};
 use aftermath_core::cluster::{FOLLOWER, LEADER};
@@ -85,7 +84,7 @@ pub fn workload_run(
     let default_drain_ns = if config.cluster().is_some() { CLUSTER_DRAIN } else { SERVICE_DRAIN };
     let observes_steps =
         config.cluster().is_some_and(|spec| spec.deterministic && spec.observes_steps);
-    let mut plan = WorkloadPlan {
+    WorkloadPlan {
         variant: config.variant.unwrap_or_default().to_string(),
         seed: seed.0,
         workload: workload.clone(),
@@ -100,13 +99,7 @@ pub fn workload_run(
         drain_ns: config.drain_within_ns.unwrap_or(default_drain_ns),
         default_drain: config.drain_within_ns.is_none(),
         application: None,
-    };
-    if let Some(spec) = config.cluster()
-        && let Some(own) = &spec.application
-    {
-        application::complete(&mut plan, spec, own);
     }
-    plan
 }
 
 /// The faults of a run, one for each host or link and for each repetition. `hosts` resolves the

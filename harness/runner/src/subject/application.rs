@@ -1,9 +1,9 @@
 //! Makes a run of an application together with the reference runs that it is judged by.
 
-use crate::judge::application::{ApplicationRun, Expectation, discovered_outputs, record};
 use crate::judge::history::HistoryRun;
 use crate::judge::record::RunId;
-use crate::plan::application::{Variation, reference};
+use aftermath_application::plan::{Variation, complete, reference};
+use aftermath_application::{ApplicationRun, Expectation, discovered_outputs, record};
 use aftermath_core::application::cells::{CALL_NUMBER, FILE};
 use aftermath_core::application::{Application, Row};
 use aftermath_core::cluster::ClusterSpec;
@@ -28,6 +28,11 @@ impl<'a> ApplicationCase<'a> {
     pub fn of(scenario: &'a Scenario, case: &'a ServiceCase) -> Option<ApplicationCase<'a>> {
         let spec = case.config.cluster()?;
         Some(ApplicationCase { scenario, case, spec, application: spec.application.as_ref()? })
+    }
+
+    /// Adds the inputs to the plan of a run.
+    pub fn complete(&self, plan: &mut WorkloadPlan) {
+        complete(plan, self.spec, self.application);
     }
 
     /// Makes the plain reference run, in which whatever fails is a mistake in the scenario.

@@ -142,6 +142,9 @@ impl<'a> WorkloadSubject<'a> {
         let stratum = id.stratum.unwrap_or(0);
         let mut plan =
             workload_run(&self.case.config, self.workload, Seed(self.seed_of(id.seed)), stratum);
+        if let Some(application) = self.application() {
+            application.complete(&mut plan);
+        }
         plan.follows_steps |= self.lists_points;
         plan.observes_points = self.observes_points;
         plan

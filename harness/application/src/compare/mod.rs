@@ -1,0 +1,24 @@
+//! Compares a run with its reference runs, and looks for the one that explains its differences.
+//!
+//! A client that got no answer sends its input again, so the right rows depend on how often each input
+//! has taken effect. One reference run, with one number of copies for each input, must explain all
+//! outputs together.
+//!
+//! | question | file |
+//! |---|---|
+//! | Which runs are compared, and what is the result for one output? | `comparison` |
+//! | Which inputs may have taken effect, and how often? | `copies` |
+//! | Does one run without faults explain all outputs? | `explanation` |
+//! | Does anything but the fault explain a difference? | `excuses` |
+//! | Do the rows come in the right order, and in the right files? | `row_order` and `row_files` |
+//! | Did each flow of requests come to its end? | `flows` |
+//! | What counts in an output whose guarantee is unknown? | `discovered` |
+
+pub mod comparison;
+pub mod copies;
+pub mod discovered;
+pub mod excuses;
+pub mod explanation;
+pub mod flows;
+pub mod row_files;
+pub mod row_order;

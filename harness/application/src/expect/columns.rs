@@ -1,0 +1,301 @@
+//! Decides how each column of an output is compared, from runs without faults that differ in their
+//! seed, their times and their sequences.
+//!
+//! | in those runs, a column has | it is |
+//! |---|---|
+//! | the same values in the same rows | compared as it is |
+//! | lists that differ, with equally many elements | unfolded into rows, whose columns follow these rules |
+//! | other times, ids or numbers, and is otherwise the same | compared under a mask that hides only those |
+//! | the same words in another order | compared by its words |
+//! | other values, but is NULL in the same rows | compared only for being NULL |
+//! | anything else | left out |
+
+use crate::rows::wording;
+use aftermath_core::application::cells::is_beside;
+use aftermath_core::application::lists::{INHERITED, elements, is_within};
+use aftermath_core::application::masks::{ANY, Mask};
+use aftermath_core::application::{Compare, Output, Row, View, counted, sum};
+use aftermath_core::claims::Claims;
+use std::collections::BTreeSet;
+
+pub type Columns = BTreeSet<String>;
+
+/// A mask can keep only the first so many numbers of a cell.
+const NUMBERS_MAX: usize = 8;
+
+/// The view under which several runs have the same rows.
+///
+/// # Errors
+/// Returns why the output cannot be compared, and what to write. The text follows its name.
+pub fn stable_view(written: &View, runs: &[&[Row]]) -> Result<View, String> {
+    let all = columns_of(runs.iter().copied().flatten());
+    if let Some(missing) = written.key.iter().find(|column| !all.contains(*column)) {
+        return Err(format!(
+            "has no column `{missing}` for its `key`; its columns are {}",
+            wording::columns(all.iter().filter(|column| written.shows(column)))
+        ));
+    }
+    let mut view = with_lists(written, runs);
+    let mut tables = tables_of(&view, runs);
+    if let Some(other) = tables.iter().find(|table| table.len() != tables[0].len()) {
+        return Err(format!(
+            "has {} rows in one run without faults and {} in another with other delays, so its rows \
+             depend on timing; read rows that do not, or write `key` and compare = \"last\" if \
+             each row is an update",
+            tables[0].len(),
+            other.len()
+        ));
+    }
+    let shown = columns_of(tables.iter().flatten());
+    let key: Columns = view.key.iter().cloned().collect();
+    let mut kept = if !key.is_empty() && agree(&tables, &key) {
+        grown(key, &tables, &shown)
+    } else {
+        largest_consistent_set(&tables, &shown)?
+    };
+    for column in shown.difference(&kept.clone()) {
+        let Some(mask) = least_mask(&tables, &kept, column) else {
+            view.left_out.insert(column.clone());
+            continue;
+        };
+        for cell in tables.iter_mut().flatten().filter_map(|row| row.get_mut(column)) {
+            *cell = mask.apply(cell).text;
+        }
+        kept.insert(column.clone());
+        view.masks.insert(column.clone(), mask);
+    }
+    check_key(&view, &view.reduce(runs[0]))?;
+    Ok(view)
+}
+
+pub fn columns_of<'a>(rows: impl Iterator<Item = &'a Row>) -> Columns {
+    let names: BTreeSet<&String> = rows.flat_map(Row::keys).collect();
+    names.into_iter().cloned().collect()
+}
+
+fn tables_of(view: &View, runs: &[&[Row]]) -> Vec<Vec<Row>> {
+    runs.iter().map(|rows| view.reduce(rows)).collect()
+}
+
+/// Whether all tables have the same rows, if only these columns are looked at.
+pub fn agree(tables: &[Vec<Row>], columns: &Columns) -> bool {
+    agree_with(tables, columns, |_| None)
+}
+
+/// The same with one further cell, which is computed from each row.
+fn agree_with(
+    tables: &[Vec<Row>],
+    columns: &Columns,
+    further: impl Fn(&Row) -> Option<String>,
+) -> bool {
+    let mut counts = tables.iter().map(|table| {
+        counted(table.iter().map(|row| {
+            (columns.iter().map(|column| row.get(column)).collect::<Vec<_>>(), further(row))
+        }))
+    });
+    let first = counts.next();
+    counts.all(|other| Some(other) == first)
+}
+
+/// The columns that have a JSON array in some row.
+pub fn list_columns(view: &View, rows: &[Row]) -> Columns {
+    let mut lists = Columns::new();
+    for row in rows.iter().filter(|row| !is_beside(row)) {
+        lists.extend(row.keys().filter(|column| elements(row, column).is_some()).cloned());
+    }
+    lists.retain(|column| !view.key.contains(column) && !view.lists.contains(column));
+    lists
+}
+
+/// The view that compares only the elements of an output's lists; `None` if it has none, or a key.
+pub fn as_batches(view: &View, rows: &[Row]) -> Option<View> {
+    let mut batched = View { is_batched: true, ..view.clone() };
+    batched.lists.extend(list_columns(view, &view.reduce(rows)));
+    (view.compare == Compare::Multiset && !batched.lists.is_empty()).then_some(batched)
+}
+
+/// Adds the columns beside a list whose values depend on the batches, and whose sum does not, such as
+/// the total of a payout. An output that may lose or repeat a batch has no such sum.
+pub fn with_sums(mut view: View, output: &Output, runs: &[&[Row]]) -> View {
+    if view.lists.is_empty() || output.claims != Claims::ExactlyOnce {
+        return view;
+    }
+    let written = View::of(output);
+    let tables = tables_of(&written, runs);
+    let is_conserved = |column: &String| {
+        let sums: BTreeSet<String> = tables.iter().map(|table| sum(table, column)).collect();
+        sums.len() == 1 && !sums.contains("0") && !agree(&tables, &Columns::from([column.clone()]))
+    };
+    let hidden = |column: &String| {
+        [column.clone(), format!("{INHERITED}{column}")]
+            .iter()
+            .any(|it| view.masks.contains_key(it))
+    };
+    let summed = columns_of(tables[0].iter()).into_iter().filter(hidden).filter(is_conserved);
+    view.summed = summed.collect();
+    view
+}
+
+/// Unfolds the lists that differ between the runs, or within which the scenario ignores a field.
+fn with_lists(written: &View, runs: &[&[Row]]) -> View {
+    let has_equal_sizes = |view: &View| {
+        let sizes: BTreeSet<usize> = runs.iter().map(|rows| view.unfold(rows).len()).collect();
+        sizes.len() == 1
+    };
+    let mut view = written.clone();
+    if !has_equal_sizes(&view) {
+        view = as_batches(&view, runs[0]).filter(has_equal_sizes).unwrap_or(view);
+    }
+    // The elements of a list may have lists of their own.
+    loop {
+        let tables = tables_of(&view, runs);
+        let varies = |column: &String| {
+            written.left_out.iter().any(|ignored| is_within(ignored, column))
+                || !agree(&tables, &Columns::from([column.clone()]))
+        };
+        let mut wider = list_columns(&view, &tables[0]).into_iter().filter(varies).map(|column| {
+            let mut wider = view.clone();
+            wider.lists.insert(column);
+            wider
+        });
+        match wider.find(has_equal_sizes) {
+            Some(wider) => view = wider,
+            None => return view,
+        }
+    }
+}
+
+/// Adds each column that keeps the runs in agreement.
+fn grown(mut kept: Columns, tables: &[Vec<Row>], shown: &Columns) -> Columns {
+    for column in shown {
+        if kept.insert(column.clone()) && !agree(tables, &kept) {
+            kept.remove(column);
+        }
+    }
+    kept
+}
+
+/// Without a key, nothing says which of two columns that disagree with each other is the stable one.
+/// It is taken to be the one that agrees with more of the rest.
+fn largest_consistent_set(tables: &[Vec<Row>], shown: &Columns) -> Result<Columns, String> {
+    let alone = shown.iter().map(|column| Columns::from([column.clone()]));
+    let alone: Vec<Columns> = alone.filter(|column| agree(tables, column)).collect();
+    let stable: Columns = alone.iter().flatten().cloned().collect();
+    if agree(tables, &stable) {
+        return Ok(stable);
+    }
+    let sets: BTreeSet<Columns> =
+        alone.into_iter().map(|seed| grown(seed, tables, &stable)).collect();
+    let size = sets.iter().map(Columns::len).max().unwrap_or(0);
+    let largest: Vec<Columns> = sets.into_iter().filter(|set| set.len() == size).collect();
+    match &largest[..] {
+        [only] => Ok(only.clone()),
+        _ => Err(format!(
+            "pairs the values of {} differently in each run without faults, so its rows depend on \
+             the order of the inputs; write the columns that come from the inputs as its `key`",
+            wording::columns(&stable)
+        )),
+    }
+}
+
+/// The mask that hides the least of a column, and still lets the runs agree.
+fn least_mask(tables: &[Vec<Row>], kept: &Columns, column: &str) -> Option<Mask> {
+    let fits =
+        |mask: &Mask| agree_with(tables, kept, |row| Some(mask.apply(row.get(column)?).text));
+    if fits(&Mask::Ids) {
+        return Some(Mask::Ids);
+    }
+    if fits(&Mask::Order) {
+        return Some(Mask::Order);
+    }
+    // A sequence never gives 0, which therefore stands for no value. A duration may well be 0.
+    let is_sequence = tables.iter().all(|table| {
+        let cells: Vec<&String> = table.iter().filter_map(|row| row.get(column)).collect();
+        cells.iter().all(|cell| cell.parse::<u64>().is_ok() && !cell.starts_with('0'))
+            && counted(&cells).len() == cells.len()
+    });
+    if is_sequence {
+        return Some(Mask::Whole).filter(fits);
+    }
+    let mut places = BTreeSet::new();
+    if !fits(&Mask::Numbers { kept: places.clone() }) {
+        return Some(Mask::Whole).filter(fits);
+    }
+    let hidden = |cell: &String| Mask::Numbers { kept: BTreeSet::new() }.apply(cell).text;
+    let cells = tables[0].iter().filter_map(|row| row.get(column));
+    let most = cells.map(|cell| hidden(cell).matches(ANY).count()).max().unwrap_or(0);
+    for place in 0..most.min(NUMBERS_MAX) {
+        places.insert(place);
+        if !fits(&Mask::Numbers { kept: places.clone() }) {
+            places.remove(&place);
+        }
+    }
+    Some(Mask::Numbers { kept: places })
+}
+
+fn check_key(view: &View, rows: &[Row]) -> Result<(), String> {
+    if view.key.iter().any(|column| !view.shows(column)) {
+        return Err(generated_key(view));
+    }
+    let keyed = rows.iter().filter(|row| !view.is_keyless(row));
+    let keys = counted(keyed.map(|row| view.key_of(row)));
+    match keys.iter().find(|(_, count)| **count > 1) {
+        Some((key, count)) => Err(format!(
+            "has {count} rows with {} without any fault; if that is right, add a column to its \
+             `key`, or write compare = \"last\" or \"multiset\"",
+            wording::row(key)
+        )),
+        None => Ok(()),
+    }
+}
+
+fn generated_key(view: &View) -> String {
+    format!(
+        "has different values of {} in each run without faults, like a sequence, a timestamp or a \
+         random id; write a `key` that comes from the inputs",
+        wording::columns(&view.key)
+    )
+}
+
+/// Checks that what is compared still tells the rows apart. A column that `is_linked` does, through
+/// the rows that it points at.
+///
+/// # Errors
+/// Returns why it does not, and what to write. The text follows the output's name.
+pub fn check_what_is_left(
+    written: &View,
+    view: &View,
+    rows: &[Row],
+    is_linked: impl Fn(&str) -> bool,
+) -> Result<(), String> {
+    let hidden: Columns =
+        view.masks.keys().chain(view.left_out.difference(&written.left_out)).cloned().collect();
+    if hidden.is_empty() || hidden.iter().any(|column| is_linked(column)) {
+        return Ok(());
+    }
+    let mut rows = view.reduce(rows);
+    rows.retain(|row| !is_beside(row));
+    let has_content =
+        |column: &&String| rows.iter().any(|row| row.get(*column).is_some_and(|text| text != ANY));
+    let all = columns_of(rows.iter());
+    let telling: Vec<&String> = all.iter().filter(has_content).collect();
+    let has_generated_key = view.key.iter().any(|column| view.masks.contains_key(column));
+    let is_blind = match view.compare {
+        Compare::Key if !has_generated_key => false,
+        Compare::Last if !has_generated_key => {
+            telling.iter().all(|column| view.key.contains(column))
+        }
+        _ => telling.is_empty() || (rows.len() > 1 && counted(&rows).len() == 1),
+    };
+    if !is_blind {
+        return Ok(());
+    }
+    if has_generated_key {
+        return Err(generated_key(view));
+    }
+    Err(format!(
+        "has nothing left to compare, because two runs without faults differ in {}; include a \
+         column that comes from the inputs, if necessary with a `command` that removes the rest",
+        wording::columns(&hidden)
+    ))
+}

@@ -1,0 +1,170 @@
+//! What the two main reference runs say about every other run of an application.
+
+use super::columns::{stable_view, with_sums};
+use super::shape::Shape;
+use super::stated;
+use crate::plan::Variation;
+use crate::plan::references::{References, final_rows};
+use crate::rows::wording;
+use aftermath_core::application::cells::{BESIDE, is_beside, is_count};
+use aftermath_core::application::{Application, Goal, Output, OutputLog, Row, View, counted};
+use aftermath_core::servers::Holdings;
+use aftermath_core::workload::{Recorded, WorkloadPlan};
+use aftermath_systems::protocol::{MILLISECOND, Nanos};
+use std::sync::Arc;
+
+/// Faults can come until this long after the last row, so that they reach its acknowledgement, ns.
+const AFTER_LAST_ROW_NS: Nanos = 500 * MILLISECOND;
+
+pub struct Expectation {
+    /// The run of the scenario as it is written.
+    pub plain: Arc<Recorded>,
+    /// The run with another seed, other delays and other ids.
+    pub shifted: Arc<Recorded>,
+    pub shape: Shape,
+    /// What the servers hold at the end of a run without faults.
+    pub normal_holdings: Holdings,
+}
+
+impl Expectation {
+    /// # Errors
+    /// Returns why a reference run has no result.
+    pub fn new(application: &Application, references: References) -> Result<Expectation, String> {
+        let plain = references(&Variation::Plain)?;
+        let shifted = references(&Variation::Shifted)?;
+        let mut views = Vec::new();
+        for (number, output) in application.outputs.iter().enumerate() {
+            let view = view_of(output, number, &plain, &shifted);
+            views.push(view.map_err(|why| format!("the output `{}` {why}", output.name)));
+        }
+        let mut normal_holdings = plain.application.holdings.clone();
+        normal_holdings.merge(shifted.application.holdings.clone());
+        let shape = Shape::new(&application.outputs, views, [&plain, &shifted].map(Arc::clone));
+        Ok(Expectation { plain, shifted, shape, normal_holdings })
+    }
+
+    /// Tells a run which rows to wait for, and lets its load cover all work on the inputs.
+    pub fn inform(&self, plan: &mut WorkloadPlan) {
+        let length_ns = &mut plan.workload.length_ns;
+        *length_ns = (self.last_row_ns() + AFTER_LAST_ROW_NS).max(*length_ns);
+        let own = plan.application.as_mut().expect("it is the plan of an application");
+        let sent = self.plain.application.sent.iter().enumerate();
+        own.rejected =
+            sent.filter(|(_, sent)| sent.is_rejected).map(|(message, _)| message).collect();
+        own.normal_holdings = self.normal_holdings.clone();
+        for (output, view) in self.shape.views.iter().enumerate() {
+            own.goals[output] = view.as_ref().ok().map(|view| Goal {
+                rows: view.reduce(final_rows(&self.plain, output)),
+                view: view.clone(),
+            });
+        }
+    }
+
+    /// When the last row before the probe arrived in the plain run.
+    pub fn last_row_ns(&self) -> Nanos {
+        let observation = &self.plain.application;
+        let times =
+            observation.outputs.iter().flat_map(|log| &log.changes).map(|change| change.at_ns);
+        let probe_ns = observation.probe_ns.unwrap_or(self.plain.load_end_ns);
+        times.filter(|at_ns| *at_ns <= probe_ns).max().unwrap_or(0)
+    }
+}
+
+fn view_of(
+    output: &Output,
+    number: usize,
+    plain: &Recorded,
+    shifted: &Recorded,
+) -> Result<View, String> {
+    let written = View::of(output);
+    let log = &plain.application.outputs[number];
+    if let Some(omission) = omission(output, log) {
+        return Err(format!("{omission}; {}", wording::READ_ALL_PAGES));
+    }
+    if output.must_be_empty() {
+        return Ok(written);
+    }
+    if log.rows.iter().all(is_beside) {
+        return Err(format!(
+            "is empty even without faults, so no loss could be detected{}",
+            why_idle(plain)
+        ));
+    }
+    if [plain, shifted].iter().any(|run| run.application.quiet_for_ns.is_none()) {
+        return Err("cannot be judged, because the outputs or the servers never stop changing \
+                    without faults; leave out rows such as heartbeats, and `ignore` columns that \
+                    keep changing"
+            .to_string());
+    }
+    if let Some(why) = other_rejections(plain, shifted) {
+        return Err(why);
+    }
+    if stated::without_faults(output, final_rows(shifted, number)).is_some() {
+        return Err("lacks its stated `rows` in a run without faults that has other delays and \
+                    other ids; state only columns that follow from the inputs"
+            .to_string());
+    }
+    let runs = [&log.rows[..], final_rows(shifted, number)];
+    let view = with_sums(stable_view(&written, &runs)?, output, &runs);
+    if is_unchanged(&view, log) {
+        return Err(format!(
+            "is the same before and after the inputs, so no loss could be detected{}",
+            why_idle(plain)
+        ));
+    }
+    Ok(view)
+}
+
+fn is_unchanged(view: &View, log: &OutputLog) -> bool {
+    let initial = log.changes.first().filter(|change| change.at_ns == 0);
+    // Polls do not show the fields beside a list.
+    let polled: Vec<Row> = log.rows.iter().filter(|row| !is_beside(row)).cloned().collect();
+    initial
+        .is_some_and(|initial| counted(view.reduce(&initial.rows)) == counted(view.reduce(&polled)))
+}
+
+/// Why a reference run has not read all rows of an output. Both signs of that are fields beside a
+/// list, which the scenario may ignore.
+pub fn omission(output: &Output, log: &OutputLog) -> Option<String> {
+    let omission = log.omission.clone().or_else(|| uncounted_rows(&log.rows))?;
+    if View::of(output).shows(BESIDE) { Some(omission) } else { None }
+}
+
+/// Says so if a response counts more rows than it has.
+fn uncounted_rows(rows: &[Row]) -> Option<String> {
+    let listed = rows.len().checked_sub(1)?;
+    let mut counts = rows.last().filter(|row| is_beside(row))?.iter();
+    let (column, count) = counts.find(|(column, text)| {
+        is_count(column) && text.parse().is_ok_and(|count: usize| count > listed)
+    })?;
+    Some(format!("has {listed} rows, although its `{column}` is {count}"))
+}
+
+/// What may explain why the inputs of a run have led to nothing.
+fn why_idle(run: &Recorded) -> String {
+    let observation = &run.application;
+    let rejection = observation.sent.iter().find_map(|sent| sent.error.as_ref());
+    let cause = match (rejection, observation.holdings.backlog.first_key_value()) {
+        (Some(why), _) => format!("an input was rejected: {why}"),
+        (None, Some((what, count))) => {
+            format!("the servers still held {}", wording::held(*count, what))
+        }
+        (None, None) => {
+            "check that the application reads these inputs and writes this output, and \
+                         give a slow one `ready`, or a longer `drain_within`"
+                .to_string()
+        }
+    };
+    format!("; {cause}{}", observation.log_endings)
+}
+
+/// An input that only the shifted run rejects relies on a time or on the value of a sequence.
+fn other_rejections(plain: &Recorded, shifted: &Recorded) -> Option<String> {
+    let mut pairs = plain.application.sent.iter().zip(&shifted.application.sent);
+    let (one, other) = pairs.find(|(one, other)| one.is_rejected != other.is_rejected)?;
+    let why = one.error.as_ref().or(other.error.as_ref())?;
+    Some(format!(
+        "cannot be judged, because one run without faults accepted an input that another rejected \
+         ({why}); make the inputs independent of the time and of auto-incremented ids"
+    ))
+}

@@ -1,0 +1,199 @@
+//! Generated values differ from run to run, but which rows share one does not. An order's random id
+//! is also in its shipment, and that is a *link*.
+//!
+//! A value's *profile* is the list of the rows that have it. Two states are equal up to a renaming
+//! of values if their profiles can be paired off:
+//!
+//! ```text
+//! without faults                        after a crash
+//! 7f…: order 1, shipment 1              03…: order 1, shipment 1       paired
+//! c2…: order 2, shipment 2              9a…: order 2                   not paired: a broken link
+//!                                       e5…: shipment 2
+//! ```
+//!
+//! | module | contents |
+//! |---|---|
+//! | this file | finds the links in runs without faults |
+//! | `check` | finds those that a run has broken |
+//! | `apart` | finds those that a run has joined |
+//! | `sizes` | finds the numbers that have grown too much |
+//! | `times` | finds the times that a run has moved too far, or onto each other |
+
+mod apart;
+mod check;
+mod sizes;
+mod times;
+
+pub use apart::joined_links;
+pub use sizes::outgrown_numbers;
+pub use times::{colliding_times, is_steady, moved_times};
+
+use crate::rows::state::{Slot, State};
+use aftermath_core::application::lists::INHERITED;
+use aftermath_core::application::{Output, Row, Source, counted};
+use std::collections::{BTreeMap, BTreeSet};
+use std::rc::Rc;
+
+/// A column with one of these words in its name has the id of one attempt or one round of work.
+/// After a crash, two rows of an input rightly have different ones, and two inputs the same.
+const ATTEMPT_WORDS: &[&str] = &[
+    "attempt",
+    "batch",
+    "claim",
+    "correlation",
+    "lease",
+    "lock",
+    "request",
+    "run",
+    "session",
+    "span",
+    "trace",
+    "traceparent",
+    "worker",
+];
+
+/// Slots that share their values.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Link {
+    pub slots: BTreeSet<Slot>,
+    /// Those in which each row has a value of its own. There is at least one, so the id of a process
+    /// is no link.
+    owners: BTreeSet<Slot>,
+}
+
+/// A row that has a value, with the slot of that value.
+type Occurrence<'a> = (&'a Slot, &'a Rc<Row>);
+
+/// How often each row has one value.
+type Profile<'a> = BTreeMap<Occurrence<'a>, u64>;
+
+impl Link {
+    /// Whether two states have the same profiles.
+    pub fn is_kept(&self, one: &State, other: &State) -> bool {
+        counted(self.profiles(one)) == counted(self.profiles(other))
+    }
+
+    fn profiles<'a>(&'a self, state: &'a State) -> Vec<Profile<'a>> {
+        let mut profiles: BTreeMap<&String, Profile> = BTreeMap::new();
+        for slot in &self.slots {
+            for (value, row) in state.values_in(slot) {
+                *profiles.entry(value).or_default().entry((slot, row)).or_default() += 1;
+            }
+        }
+        profiles.into_values().collect()
+    }
+}
+
+/// What the links are found in.
+pub struct Evidence<'a> {
+    pub outputs: &'a [Output],
+    /// The states of the two main reference runs.
+    pub states: &'a [State; 2],
+    /// The columns that number their rows, with their outputs. All of them count from 1, so their
+    /// values prove nothing, and only their names can link them.
+    pub row_numbers: &'a BTreeSet<(usize, String)>,
+}
+
+impl Evidence<'_> {
+    pub fn links(&self) -> Vec<Link> {
+        let slots: Vec<&Slot> = self.states[0].values.keys().collect();
+        let owners: BTreeSet<Slot> =
+            slots.iter().copied().filter(|slot| self.is_unique(slot)).cloned().collect();
+        let link_of = |slots: BTreeSet<Slot>| Link { owners: &slots & &owners, slots };
+        let is_kept = |link: &Link| link.is_kept(&self.states[0], &self.states[1]);
+        let mut groups: Vec<BTreeSet<Slot>> = Vec::new();
+        for owner in &owners {
+            let mut group = BTreeSet::from([owner.clone()]);
+            for slot in slots.iter().copied().filter(|slot| self.may_point_at(slot, owner)) {
+                if is_kept(&link_of([slot.clone(), owner.clone()].into())) {
+                    group.insert(slot.clone());
+                }
+            }
+            if group.len() > 1 || self.stays_unique(owner) {
+                for overlapping in
+                    groups.extract_if(.., |other| !other.is_disjoint(&group)).collect::<Vec<_>>()
+                {
+                    group.extend(overlapping);
+                }
+                groups.push(group);
+            }
+        }
+        groups.into_iter().map(link_of).filter(is_kept).collect()
+    }
+
+    fn is_unique(&self, slot: &Slot) -> bool {
+        self.states.iter().all(|state| {
+            let count = state.values_in(slot).len();
+            count > 1 && distinct_values(state, slot).len() == count
+        })
+    }
+
+    /// Whether two rows must not share a value even if nothing points at it. A number may be unique
+    /// by chance, as a duration is.
+    fn stays_unique(&self, slot: &Slot) -> bool {
+        let is_number = |(value, _): &(String, Rc<Row>)| value.parse::<i64>().is_ok();
+        let is_random_id =
+            !self.states[0].values_in(slot).iter().all(is_number) && !is_of_attempt(&slot.column);
+        is_random_id || identifies_message(slot, self.outputs)
+    }
+
+    fn may_point_at(&self, slot: &Slot, owner: &Slot) -> bool {
+        let is_row_number =
+            |slot: &Slot| self.row_numbers.contains(&(slot.output, slot.column.clone()));
+        let is_independent = |slot: &Slot| self.outputs[slot.output].is_independent;
+        let is_allowed = if is_row_number(slot) || is_row_number(owner) {
+            is_id(&owner.column) && names_output(&slot.column, &self.outputs[owner.output])
+        } else {
+            !(is_of_attempt(&slot.column) && is_of_attempt(&owner.column))
+        };
+        is_allowed
+            && slot != owner
+            && (slot.output == owner.output || !(is_independent(slot) || is_independent(owner)))
+            && self
+                .states
+                .iter()
+                .all(|state| distinct_values(state, slot).is_subset(&distinct_values(state, owner)))
+    }
+}
+
+/// Whether a slot is in the `key` of messages, by which their receiver drops a repeated one. The key
+/// of a table is no such slot, because a table gives each further copy a new key.
+fn identifies_message(slot: &Slot, outputs: &[Output]) -> bool {
+    let output = &outputs[slot.output];
+    matches!(output.source, Source::Calls(_) | Source::Channel(_))
+        && output.key.contains(&slot.column)
+}
+
+fn distinct_values<'a>(state: &'a State, slot: &Slot) -> BTreeSet<&'a String> {
+    state.values_in(slot).iter().map(|(value, _)| value).collect()
+}
+
+/// The words of the last part of a column's name, in small letters: "order" and "id" for
+/// `payload.orderId`.
+fn words_of(column: &str) -> Vec<String> {
+    let name = column.trim_start_matches(INHERITED).rsplit('.').next().unwrap_or_default();
+    crate::rows::wording::words_in(name)
+}
+
+fn is_of_attempt(column: &str) -> bool {
+    let starts_word = |word: &String| {
+        let stem = word.trim_end_matches("id").trim_end_matches("ed");
+        ATTEMPT_WORDS.contains(&stem)
+    };
+    words_of(column).iter().any(starts_word)
+}
+
+/// Whether a column is the id of its own row, by its name.
+pub fn is_id(column: &str) -> bool {
+    matches!(&words_of(column).concat()[..], "id" | "rowid" | "uuid")
+}
+
+/// Whether a column is named after an output, as `order` and `order_id` are after `orders`.
+pub fn names_output(column: &str, output: &Output) -> bool {
+    let name = words_of(column).concat();
+    let stem = name.strip_suffix("uuid").or(name.strip_suffix("id")).unwrap_or(&name);
+    let table = crate::rows::wording::words_in(&output.name).concat();
+    let plurals = [stem.to_string(), format!("{stem}s"), format!("{stem}es")];
+    let in_ies = stem.strip_suffix('y').map(|stem| format!("{stem}ies"));
+    !stem.is_empty() && plurals.into_iter().chain(in_ies).any(|plural| table.ends_with(&plural))
+}

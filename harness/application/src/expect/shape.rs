@@ -1,0 +1,135 @@
+//! What the runs without faults say about the form of the outputs: how each is compared, and which
+//! of their generated values are linked.
+//!
+//! The two main reference runs give the first shape. Further ones refine it, but only for a run that
+//! differs under it.
+
+use super::columns::{as_batches, check_what_is_left, stable_view, with_sums};
+use super::links::{self, Evidence, Link};
+use super::row_numbers::Numbering;
+use crate::plan::references::final_rows;
+use crate::rows::state::{Slot, State};
+use aftermath_core::application::masks::Mask;
+use aftermath_core::application::{Output, View};
+use aftermath_core::workload::Recorded;
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+#[derive(Clone)]
+pub struct Shape {
+    /// For each output, the part that is compared, or else the reason why none can be.
+    pub views: Vec<Result<View, String>>,
+    pub links: Vec<Link>,
+    /// The slots whose times are near each other in the runs without faults.
+    pub steady_times: Vec<Slot>,
+    /// The columns that number their rows, each with the index of its output.
+    row_numbers: BTreeSet<(usize, String)>,
+    /// The plain and the shifted reference run.
+    runs: [Arc<Recorded>; 2],
+}
+
+impl Shape {
+    pub fn new(
+        outputs: &[Output],
+        views: Vec<Result<View, String>>,
+        runs: [Arc<Recorded>; 2],
+    ) -> Shape {
+        let row_numbers = BTreeSet::new();
+        let mut shape =
+            Shape { views, links: Vec::new(), steady_times: Vec::new(), row_numbers, runs }
+                .with_links(outputs);
+        for (number, output) in outputs.iter().enumerate() {
+            let Ok(view) = &shape.views[number] else { continue };
+            let is_linked = |column: &str| {
+                let joint = shape.links.iter().filter(|link| link.slots.len() > 1);
+                let mut slots = joint.flat_map(|link| &link.slots);
+                slots.any(|slot| slot.output == number && slot.column == column)
+            };
+            let rows = final_rows(&shape.runs[0], number);
+            if let Err(why) = check_what_is_left(&View::of(output), view, rows, is_linked) {
+                shape.views[number] = Err(format!("the output `{}` {why}", output.name));
+            }
+        }
+        shape
+    }
+
+    pub fn state_of(&self, run: &Recorded) -> State {
+        State::of(&self.views, run)
+    }
+
+    fn with_links(mut self, outputs: &[Output]) -> Shape {
+        let states = &self.runs.each_ref().map(|run| self.state_of(run));
+        let evidence = Evidence { outputs, states, row_numbers: &self.row_numbers };
+        self.links = evidence.links();
+        let is_steady = |slot: &&Slot| links::is_steady(slot, &states[1], &states[0]);
+        self.steady_times = states[0].times.keys().filter(is_steady).cloned().collect();
+        self
+    }
+
+    /// The shape in which row numbers are generated values; `None` if there are none.
+    pub fn with_row_numbers(
+        &self,
+        outputs: &[Output],
+        reversed: &Recorded,
+        judged: &Recorded,
+    ) -> Option<Shape> {
+        let mut found: BTreeSet<(usize, String)> = BTreeSet::new();
+        // An output may need the row numbers of another, which it points at.
+        loop {
+            let known = found.clone();
+            for (number, view) in self.views.iter().enumerate() {
+                let (Ok(view), false) = (view, outputs[number].is_ordered) else { continue };
+                let values = |number: usize, column: &str| -> BTreeSet<&String> {
+                    let rows = final_rows(&self.runs[0], number);
+                    rows.iter().filter_map(|row| row.get(column)).collect()
+                };
+                let points = |column: &str| {
+                    known.iter().any(|(other, id)| {
+                        *other != number
+                            && links::is_id(id)
+                            && links::names_output(column, &outputs[*other])
+                            && values(number, column).is_subset(&values(*other, id))
+                    })
+                };
+                let numbering = Numbering {
+                    view,
+                    plain: &self.runs[0].application.outputs[number],
+                    reversed: &reversed.application.outputs[number],
+                    judged: final_rows(judged, number),
+                };
+                found.extend(numbering.columns(points).into_iter().map(|column| (number, column)));
+            }
+            if found == known {
+                break;
+            }
+        }
+        let mut shape = self.clone();
+        for (number, column) in &found {
+            let view = shape.views[*number].as_mut().expect("it has row numbers");
+            view.masks.insert(column.clone(), Mask::Numbers { kept: BTreeSet::new() });
+        }
+        (!found.is_empty()).then(|| Shape { row_numbers: found, ..shape }.with_links(outputs))
+    }
+
+    /// The shape in which only the elements count of the outputs that have other batches in the run
+    /// with a backlog; `None` if no output has.
+    pub fn with_batches(&self, outputs: &[Output], backlog: &Recorded) -> Option<Shape> {
+        let mut shape = self.clone();
+        for (number, output) in outputs.iter().enumerate() {
+            let runs = [&*self.runs[0], &self.runs[1], backlog].map(|run| final_rows(run, number));
+            if self.views[number].is_ok()
+                && let Ok(view) = stable_view(&View::of(output), &runs)
+                && view.is_batched
+            {
+                shape.views[number] = Ok(with_sums(view, output, &runs));
+            }
+        }
+        (shape.views != self.views).then(|| shape.with_links(outputs))
+    }
+
+    /// The view that an output would have if its rows were batches; `None` if they cannot be.
+    pub fn as_batches(&self, number: usize) -> Option<View> {
+        let view = self.views[number].as_ref().ok().filter(|view| !view.is_batched)?;
+        as_batches(view, final_rows(&self.runs[0], number))
+    }
+}

@@ -1,0 +1,79 @@
+//! The end state of a run as it is compared: the rows of all outputs, and their generated values.
+
+use crate::plan::references::final_rows;
+use aftermath_core::application::masks::Mask;
+use aftermath_core::application::{Generated, Row, View};
+use aftermath_core::workload::Recorded;
+use std::collections::BTreeMap;
+use std::rc::Rc;
+
+/// The rows of an output that count, by their keys.
+pub type Keyed = BTreeMap<Row, Vec<Row>>;
+
+/// A place of generated values: a column of an output, and a position within its cells.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub struct Slot {
+    /// The index of the output.
+    pub output: usize,
+    pub column: String,
+    pub nth: usize,
+}
+
+pub struct State {
+    /// The rows of each output. One that cannot be compared has none.
+    pub rows: Vec<Keyed>,
+    /// The values of each slot, each with the row that has it.
+    pub values: BTreeMap<Slot, Vec<(String, Rc<Row>)>>,
+    /// The same for the generated times, in seconds.
+    pub times: BTreeMap<Slot, Vec<(i64, Rc<Row>)>>,
+    /// The same for the generated cells that are nothing but a number.
+    pub numbers: BTreeMap<Slot, Vec<(f64, Rc<Row>)>>,
+    pub length_ns: u64,
+}
+
+impl State {
+    pub fn of(views: &[Result<View, String>], run: &Recorded) -> State {
+        let mut state = State {
+            rows: vec![Keyed::new(); views.len()],
+            values: BTreeMap::new(),
+            times: BTreeMap::new(),
+            numbers: BTreeMap::new(),
+            length_ns: run.length_ns,
+        };
+        for (output, view) in views.iter().enumerate() {
+            let Ok(view) = view else { continue };
+            for row in view.unfold(final_rows(run, output)) {
+                let shown = Rc::new(view.project(&row));
+                for Generated { column, nth, value } in view.generated(&row) {
+                    let values = state.values.entry(Slot { output, column, nth }).or_default();
+                    values.push((value, Rc::clone(&shown)));
+                }
+                for (column, mask) in &view.masks {
+                    let Some(cell) = row.get(column) else { continue };
+                    let slot = |nth| Slot { output, column: column.clone(), nth };
+                    for (nth, seconds) in mask.apply(cell).times.into_iter().enumerate() {
+                        state
+                            .times
+                            .entry(slot(nth))
+                            .or_default()
+                            .push((seconds, Rc::clone(&shown)));
+                    }
+                    let is_decimal = !cell.contains(char::is_alphabetic);
+                    if *mask != Mask::Ids
+                        && is_decimal
+                        && let Ok(number) = cell.parse()
+                    {
+                        state.numbers.entry(slot(0)).or_default().push((number, Rc::clone(&shown)));
+                    }
+                }
+                let copies = state.rows[output].entry(view.key_of(&shown)).or_default();
+                copies.push(Rc::unwrap_or_clone(shown));
+            }
+        }
+        state
+    }
+
+    pub fn values_in(&self, slot: &Slot) -> &[(String, Rc<Row>)] {
+        self.values.get(slot).map_or(&[], Vec::as_slice)
+    }
+}

@@ -1,0 +1,169 @@
+//! Collects the evidence that a run of an application needs in order to be held.
+
+use crate::compare::flows::never_accepted;
+use crate::expect::expectation::Expectation;
+use crate::rows::wording;
+use aftermath_core::application::{OutputLog, RefusedKey};
+use aftermath_core::cluster::ClusterSpec;
+use aftermath_core::workload::{LongOutage, Recorded};
+use aftermath_judge::history::ended;
+use aftermath_judge::status::{AfterHealing, Evidence};
+use aftermath_record::words::{list, time};
+use aftermath_systems::protocol::Nanos;
+
+/// The work that the servers hold at the end of a run, as phrases that begin with a count.
+pub fn held_work(run: &Recorded, expectation: &Expectation) -> Vec<(u64, String)> {
+    let work = run.application.holdings.beyond(&expectation.normal_holdings);
+    work.into_iter().map(|(what, count)| (count, wording::held(count, &what))).collect()
+}
+
+/// Whether rows may still have been on their way when the run ended.
+pub fn is_pending(run: &Recorded, expectation: &Expectation) -> bool {
+    !held_work(run, expectation).is_empty()
+        || run.application.quiet_for_ns.is_none()
+        || !run.not_ready.is_empty()
+        || !run.doubts.is_empty()
+}
+
+/// The evidence of a run that has a result, before its outputs are compared.
+pub fn collect(spec: &ClusterSpec, run: &Recorded, expectation: &Expectation) -> Evidence {
+    let observation = &run.application;
+    let held: Vec<String> = held_work(run, expectation).into_iter().map(|(_, what)| what).collect();
+    let after_healing = after_healing(spec, run, &expectation.plain);
+    // Held work is stuck only once the outputs are quiet. Until then the run is merely pending.
+    let stuck = match observation.quiet_for_ns {
+        Some(quiet_ns) if !held.is_empty() => Some(stuck(spec, run, held, quiet_ns)),
+        _ => None,
+    };
+    // The reference run cannot say what is right for an output without a view, or for an input
+    // that it never accepted.
+    let views = &expectation.shape.views;
+    let without_view = views.iter().find_map(|view| view.clone().err());
+    let untested = spec.application.as_ref().and_then(|it| never_accepted(it, &expectation.plain));
+    let acknowledged = observation.sent.iter().filter(|sent| sent.acknowledged_ns.is_some());
+    Evidence {
+        harness_failure: None,
+        cut_at_limit: None,
+        system_failures: run.ended.iter().map(|end| ended(run, end)).collect(),
+        reference_problem: reused_key(&expectation.plain).or(without_view).or(untested),
+        reference_is_partial: false,
+        is_history: false,
+        accepted: acknowledged.count() as u64,
+        rejection: observation.sent.iter().find_map(|sent| sent.error.clone()),
+        delivered: observation.outputs.iter().map(|log| log.rows.len() as u64).sum(),
+        after_healing,
+        pending: observation
+            .quiet_for_ns
+            .is_none()
+            .then(|| "the outputs kept changing".to_string()),
+        stuck,
+        undecided: run.doubts.clone(),
+    }
+}
+
+/// Why work that no longer moves leaves a run without a verdict, and how to get one.
+fn stuck(spec: &ClusterSpec, run: &Recorded, held: Vec<String>, quiet_ns: Nanos) -> String {
+    let is_at = |node: &str| held.iter().any(|what| what.ends_with(&format!(" at {node}")));
+    let place = match spec.nodes().find(|(node, _)| is_at(node)) {
+        Some((_, role)) if role.server.as_ref().is_some_and(|it| it.pending.is_some()) => {
+            format!("[servers.{}] in place of `pending`", role.name)
+        }
+        Some((_, role)) => format!("[servers.{}]", role.name),
+        None => "the output that reads this file".to_string(),
+    };
+    let has_faults = run.faults.iter().any(|fault| fault.at.is_some());
+    let judgement = if has_faults { "; this is probably a bug, but" } else { ", but" };
+    let longer = if quiet_ns < LongOutage::AMPLE_NS {
+        "raise `drain_within` to wait for that, or "
+    } else {
+        ""
+    };
+    format!(
+        "work is stuck: the servers still held {}, and nothing had moved for {}{judgement} a longer \
+         timeout may yet free it; {longer}write `not_pending = [\"*\"]` in {place} to count it as lost; if it \
+         is no work at all, list only its name there",
+        list(held),
+        time(quiet_ns as f64)
+    )
+}
+
+/// A call that a stand-in refuses in every run is missing from the reference too.
+fn reused_key(plain: &Recorded) -> Option<String> {
+    let refused = plain.application.refused_keys.iter().find(|it| !it.was_in_flight)?;
+    let RefusedKey { server, call, .. } = refused;
+    Some(format!(
+        "even without a fault, {server} refused {call}, since another request had used its \
+         idempotency key; this is probably a bug, and if not, write `lenient = true` in \
+         [servers.{server}]"
+    ))
+}
+
+/// Whether the last input, which was held back until the faults had healed, was handled as it is
+/// without faults.
+///
+/// The first row that applies gives the result. A request has *failed* if it has an error, was not
+/// acknowledged, and was not rejected in both runs. The first such request of the last input decides.
+///
+/// | the run | result |
+/// |---|---|
+/// | has a node that did not get ready | not seen |
+/// | has no fault that started | served |
+/// | held no input back | untested |
+/// | has a failed request, and its long outage is excused | not seen |
+/// | is deterministic, and the failed request was tried for [`LongOutage::AMPLE_NS`] | never |
+/// | has any other failed request | not seen |
+/// | changed no output after the last input, though the run without faults did | not seen |
+/// | is none of these | served |
+fn after_healing(spec: &ClusterSpec, run: &Recorded, plain: &Recorded) -> AfterHealing {
+    if !run.not_ready.is_empty() {
+        return AfterHealing::NotSeen(format!(
+            "{} did not get ready after the faults; see the log",
+            list(run.not_ready.clone())
+        ));
+    }
+    if run.faults.iter().all(|fault| fault.at.is_none()) {
+        return AfterHealing::Served;
+    }
+    let (Some(application), Some(probe_ns)) = (&spec.application, run.application.probe_ns) else {
+        let why = "the only input came before the faults had healed; send at least two";
+        return AfterHealing::Untested(why.to_string());
+    };
+    // If the last input is a flow, any of its requests may have failed.
+    let all = run.application.sent.iter().zip(&plain.application.sent);
+    for (probe, normal) in all.skip(application.load().len()) {
+        let is_answered =
+            probe.acknowledged_ns.is_some() || (probe.is_rejected && normal.is_rejected);
+        if is_answered {
+            continue;
+        }
+        let Some(why) = &probe.error else { continue };
+        let tried_for = time(probe.tried_for_ns as f64);
+        if let Some(LongOutage::Excused(excuse)) = &run.long_outage {
+            return AfterHealing::NotSeen(format!("the last input failed with: {why}; {excuse}"));
+        }
+        // "Never" is a violation, so it needs ample time, and a clock that a busy machine cannot slow.
+        return if spec.deterministic && probe.tried_for_ns >= LongOutage::AMPLE_NS {
+            AfterHealing::Never(format!(
+                "the application never recovered: after the faults had healed, its last input failed \
+                 for {tried_for}, in the end with: {why}"
+            ))
+        } else {
+            AfterHealing::NotSeen(format!(
+                "after the faults had healed, the last input failed: {why}; if \
+                 recovery is only slow, raise `drain_within`"
+            ))
+        };
+    }
+    // An answer alone shows no recovery: the worker behind the application's front may be dead.
+    let normal_probe_ns = plain.application.probe_ns.unwrap_or(Nanos::MAX);
+    if changes_after(plain, normal_probe_ns) && !changes_after(run, probe_ns) {
+        let why = "the last input was sent after the faults had healed, and led to no output";
+        return AfterHealing::NotSeen(why.to_string());
+    }
+    AfterHealing::Served
+}
+
+fn changes_after(run: &Recorded, at_ns: Nanos) -> bool {
+    let has_changed = |log: &OutputLog| log.changes.last().is_some_and(|last| last.at_ns > at_ns);
+    run.application.outputs.iter().any(has_changed)
+}

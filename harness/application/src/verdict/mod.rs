@@ -1,0 +1,287 @@
+//! Decides whether a run of an application holds, and writes its record.
+//!
+//! [`record`] gathers two things: the violations in the outputs, and the evidence that the run could
+//! have shown one. [`Findings::decide`] turns them into the status, as it does for every kind of run.
+//! A violation breaks the run. Without one, the run holds only if no evidence is missing.
+//!
+//! | question | file |
+//! |---|---|
+//! | In which order are the differences of a run explained and excused? | `procedure` |
+//! | In which order did two inputs that overlapped take effect? | `overlaps` |
+//! | What did one output show, and does its guarantee allow that? | `output` |
+//! | Was an input accepted, did the work end, and did the application serve again? | `evidence` |
+//! | Would the outputs show the loss of each input? | `blind_spots` |
+
+mod blind_spots;
+mod evidence;
+mod output;
+mod overlaps;
+mod procedure;
+
+use crate::compare::comparison::Comparison;
+use crate::expect::expectation::Expectation;
+use crate::expect::stores;
+use crate::explain::{causes, diagram};
+use crate::measure::cost;
+use crate::plan::references::References;
+use aftermath_core::application::{Application, Sent};
+use aftermath_core::claims::Claims;
+use aftermath_core::cluster::ClusterSpec;
+use aftermath_core::workload::Recorded;
+use aftermath_judge::history::{self, HistoryRun, longest};
+use aftermath_judge::record::{Measurements, RunId, build};
+use aftermath_judge::service::unreached;
+use aftermath_judge::status::{AfterHealing, Evidence, Findings};
+use aftermath_record::application::{self as section, WORKLOAD};
+use aftermath_record::history::{Availability, History, kind};
+use aftermath_record::record::{Claimed, Counts, Fault, Guarantee, Record, Time};
+use aftermath_record::words;
+use blind_spots::blind_spot;
+use output::Judged;
+use std::collections::BTreeMap;
+
+/// A run of an application, with its reference runs.
+pub struct ApplicationRun<'a> {
+    pub run: HistoryRun<'a>,
+    pub spec: &'a ClusterSpec,
+    pub application: &'a Application,
+    /// What the main reference runs have shown, or why they have no result.
+    pub expectation: &'a Result<Expectation, String>,
+    pub references: References<'a>,
+}
+
+/// Judges a run and writes its record.
+pub fn record(judged: &ApplicationRun, id: RunId) -> Record {
+    let ApplicationRun { run, spec, application, .. } = judged;
+    let nothing = Recorded::default();
+    let observed_run = observed_run(judged);
+    let recorded = observed_run.as_ref().map_or(&nothing, |(recorded, _)| recorded);
+    let faults = history::faults(run.plan, recorded);
+    let unreached = unreached(&run.plan.faults, &recorded.faults);
+    let mut history = History { workload: WORKLOAD.to_string(), ..history::outline(run, recorded) };
+    let mut section = inputs(application, &recorded.application.sent);
+    let mut evidence = match observed_run {
+        Ok((_, expectation)) => {
+            let mut evidence = evidence::collect(spec, recorded, expectation);
+            let is_pending = evidence::is_pending(recorded, expectation);
+            let references = judged.references;
+            let has_same_clock =
+                spec.deterministic && faults.iter().all(|fault| !fault.kind.starts_with("clock"));
+            let comparison = Comparison {
+                application,
+                run: recorded,
+                expectation,
+                references,
+                is_pending,
+                has_same_clock,
+                has_parallel_nodes: spec.roles.iter().any(|role| role.count > 1),
+                late: &[],
+                order: &[],
+                has_known_order: false,
+            };
+            let (outputs, mut doubts) = judge_outputs(&comparison, &faults, &mut section);
+            doubts.retain(|doubt| evidence.reference_problem.as_ref() != Some(doubt));
+            evidence.undecided.extend(doubts);
+            if evidence.reference_problem.is_none() {
+                evidence.reference_problem = blind_spot(&comparison, spec.deterministic);
+            }
+            section.unwatched = stores::unwatched(&expectation.shifted.application);
+            let (counts, held): (Vec<u64>, _) =
+                evidence::held_work(recorded, expectation).into_iter().unzip();
+            history.stuck = if evidence.stuck.is_some() { counts.into_iter().max() } else { None };
+            section.held = held;
+            section.quiet_ns = recorded.application.quiet_for_ns.unwrap_or(0);
+            section.cost = cost::of_inputs(spec, expectation);
+            add_outputs(&mut history, &mut section, outputs, faults.len());
+            history.untimed_work_ns = history::untimed_work_ns(&history, recorded);
+            if history.violations().next().is_none() {
+                history.notes.extend(overlaps::note(&comparison));
+            } else {
+                section.causes.extend(causes::refused_key(recorded));
+            }
+            evidence
+        }
+        Err(why) => {
+            Evidence { harness_failure: Some(why), ..Evidence::of_stream(&Counts::default()) }
+        }
+    };
+    let counts = total(&section.outputs);
+    // Losing every row is an outcome like any other here, since the reference run has some.
+    evidence.delivered = evidence.delivered.max(counts.expected);
+    let claimed = strictest_claim(application);
+    let settles = !matches!(evidence.after_healing, AfterHealing::Never(_));
+    let mut violations: Vec<_> = history.violations().map(history::finding).collect();
+    if let Some(last) = violations.last_mut() {
+        last.text.extend(section.causes.iter().map(|cause| format!("; {cause}")));
+    }
+    let is_broken = !violations.is_empty() || !evidence.system_failures.is_empty() || !settles;
+    let idle = run
+        .case
+        .no_faults()
+        .unwrap_or_else(|| history::idle(run.plan, recorded, &faults, &unreached));
+    let findings = Findings {
+        violations,
+        broken_claims: Vec::new(),
+        beyond_claims: false,
+        idle: if is_broken { Vec::new() } else { idle },
+        unfinished: None,
+        evidence,
+        claimed: Claimed::Guarantee(claimed),
+        observed: Guarantee { settles, ..output::observed(&counts, &claimed) },
+    };
+    history.application = Some(section);
+    diagram::annotate(&mut history, application, recorded);
+    let measured = Measurements {
+        counts,
+        faults,
+        unreached,
+        computer: recorded.computer.clone(),
+        witnesses: history.violations().map(history::witness).collect(),
+        history: Some(Box::new(history)),
+        length_ns: recorded.length_ns,
+        trace_hash: history::hash(recorded),
+        twin_hash: judged
+            .expectation
+            .as_ref()
+            .map_or(String::new(), |known| history::hash(&known.plain)),
+        ..Measurements::default()
+    };
+    build(history::description(run, recorded, spec.capabilities(), id), measured, findings)
+}
+
+/// The run and its expectation, or why one of them has no result.
+fn observed_run<'a>(
+    judged: &ApplicationRun<'a>,
+) -> Result<(&'a Recorded, &'a Expectation), String> {
+    let expectation = judged.expectation.as_ref().map_err(String::clone)?;
+    match judged.run.result {
+        Ok(Recorded { impossible: Some(why), .. }) => Err(why.clone()),
+        Ok(recorded) => Ok((recorded, expectation)),
+        Err(why) => Err(format!("the run has no result: {why}")),
+    }
+}
+
+fn inputs(application: &Application, sent: &[Sent]) -> section::Application {
+    let count = |has: fn(&Sent) -> bool| sent.iter().filter(|message| has(message)).count() as u64;
+    section::Application {
+        offered: application.messages.len() as u64,
+        acknowledged: count(|message| message.acknowledged_ns.is_some()),
+        resent: count(|message| message.attempts() > 1),
+        redelivered: count(|message| message.redelivered > 0),
+        ..section::Application::default()
+    }
+}
+
+/// Judges each output, and enters the causes and remedies into the record. Also returns the reasons
+/// why the run cannot hold.
+fn judge_outputs(
+    comparison: &Comparison,
+    faults: &[Fault],
+    section: &mut section::Application,
+) -> (Vec<Judged>, Vec<String>) {
+    let outputs = comparison.outputs();
+    let judge = |number, compared| (number, output::judge(comparison, number, compared, faults));
+    let mut results = BTreeMap::new();
+    let mut together = Vec::new();
+    let mut groups = Vec::new();
+    for (number, output) in outputs.iter().enumerate() {
+        if let Some(judged) = output::wrong_without_faults(comparison, number, faults) {
+            let name = &output.name;
+            section.causes.push(format!("{name} differs from its `rows` even without any fault"));
+            results.insert(number, judged);
+            continue;
+        }
+        match output::obstacle(comparison, number) {
+            Some(why) => results.extend([judge(number, Err(why))]),
+            None if output.must_be_empty() => {
+                results.extend([judge(number, Ok(comparison.against_no_rows(number)))]);
+            }
+            None if output.is_independent => groups.push(vec![number]),
+            None => together.push(number),
+        }
+    }
+    groups.extend(Some(together).filter(|group| !group.is_empty()));
+    let mut doubts = Vec::new();
+    for group in groups {
+        match overlaps::explain(comparison, &group) {
+            Ok(explained) => {
+                let each = group.into_iter().zip(explained.outputs);
+                results.extend(each.map(|(number, compared)| judge(number, Ok(compared))));
+                section.causes.extend(explained.causes);
+                section.remedies.extend(explained.remedies);
+                doubts.extend(explained.doubt);
+            }
+            Err(why) => {
+                let why = format!("rows differ, and the run that could explain that failed: {why}");
+                results.extend(group.into_iter().map(|number| judge(number, Err(why.clone()))));
+            }
+        }
+    }
+    let judged: Vec<Judged> = results.into_values().collect();
+    let of_outputs = judged.iter().filter_map(|output| output.doubt.clone());
+    let doubts = words::distinct(of_outputs.chain(doubts));
+    (judged, doubts)
+}
+
+/// Enters the outputs into the record, whose own numbers are their sums and their longest times.
+fn add_outputs(
+    history: &mut History,
+    section: &mut section::Application,
+    outputs: Vec<Judged>,
+    faults: usize,
+) {
+    let mut downtimes = Vec::new();
+    for fault in 0..faults {
+        let times: Vec<Time> = outputs.iter().map(|output| output.times[fault].downtime).collect();
+        downtimes.push(longest(&times));
+    }
+    for Judged { result, anomalies, .. } in outputs {
+        history.checked.push(format!("{} {}", result.name, words::guarantee(&result.claimed)));
+        history.anomalies.extend(anomalies);
+        section.outputs.push(result);
+    }
+    let results = &section.outputs;
+    if results.iter().all(|result| result.observed.is_some()) {
+        let kinds = [kind::LOST, kind::DUPLICATED, kind::WRONG, kind::UNEXPECTED];
+        history.counted = kinds.map(str::to_string).to_vec();
+    }
+    let recoveries: Vec<Time> = results.iter().map(|result| result.recovery_time).collect();
+    let down = results.iter().filter(|result| result.downtime.at_least_ns() > Some(0));
+    let worst = down.max_by_key(|result| result.downtime.at_least_ns());
+    history.downtime = longest(&downtimes);
+    history.downtimes.clone_from(&downtimes);
+    history.availability = Some(Availability {
+        downtime: history.downtime,
+        downtimes,
+        recovery: longest(&recoveries),
+        part: worst.map(|result| result.name.clone()),
+        ..Availability::default()
+    });
+}
+
+fn total(outputs: &[section::Output]) -> Counts {
+    let mut total = Counts::default();
+    for counts in outputs.iter().filter_map(|output| output.counts) {
+        total.expected += counts.expected;
+        total.delivered += counts.delivered;
+        total.unique += counts.unique;
+        total.lost += counts.lost;
+        total.pending += counts.pending;
+        total.duplicates += counts.duplicates;
+        total.wrong += counts.wrong;
+        total.unexpected += counts.unexpected;
+    }
+    total
+}
+
+/// The record's own claim allows only what every output allows.
+fn strictest_claim(application: &Application) -> Guarantee {
+    let claims: Vec<Guarantee> =
+        application.outputs.iter().map(|output| output.claims.guarantee()).collect();
+    let allows = |harm: fn(&Guarantee) -> bool| !claims.is_empty() && claims.iter().all(harm);
+    Guarantee {
+        gap: allows(|claim| claim.gap),
+        duplicates: allows(|claim| claim.duplicates),
+        ..Claims::ExactlyOnce.guarantee()
+    }
+}

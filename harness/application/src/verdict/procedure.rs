@@ -1,0 +1,243 @@
+//! Compares the outputs of a run with the reference runs.
+//!
+//! 1. The outputs are [explained](crate::compare::explanation) together, under the first shape.
+//! 2. If rows differ, further reference runs may [refine](crate::expect::shape) the shape, and step 1 is
+//!    repeated.
+//! 3. The trial with the fewest violations is taken for the run without faults.
+//! 4. A difference that something else than the fault could make is [excused](crate::compare::excuses).
+//! 5. Right rows must also be [in their order](crate::compare::row_order) and [in their files](crate::compare::row_files).
+//!
+//! A reference run is made only if a difference is left, so a run that holds costs none.
+
+use crate::compare::comparison::{Compared, Comparison, Explained, may_be_by_order};
+use crate::compare::copies::{Copies, at_most_once};
+use crate::compare::discovered;
+use crate::compare::excuses::Excuses;
+use crate::compare::explanation::{Search, Trial, Trials};
+use crate::compare::row_files;
+use crate::compare::row_order;
+use crate::expect::shape::Shape;
+use crate::expect::stated;
+use crate::explain::causes;
+use crate::plan::Variation;
+use crate::plan::references::final_rows;
+use crate::rows::differences::Differences;
+use crate::rows::state::State;
+use aftermath_core::application::{Application, View};
+use std::borrow::Cow;
+
+const TOO_MANY: &str = "has rows that may come from inputs with an unknown outcome, and those are \
+    too many to try each combination; use a shorter fault";
+
+impl Comparison<'_> {
+    /// Explains the outputs with these indices, all of which have a view.
+    ///
+    /// # Errors
+    /// Returns why a reference run that it needs has no result.
+    pub fn explain(&self, group: &[usize]) -> Result<Explained, String> {
+        let is_right = |explained: &Explained| self.is_right(group, explained);
+        let in_order = self.explain_in_one_order(group)?;
+        // A refused input may have taken effect only when it was sent again, after all others.
+        let sent = self.run.application.sent.iter().enumerate();
+        let late = sent.filter(|(_, sent)| sent.is_late && sent.acknowledged_ns.is_some());
+        let late: Vec<usize> = late.map(|(message, _)| message).collect();
+        if late.is_empty() || is_right(&in_order) {
+            return Ok(in_order);
+        }
+        // The order in which the inputs were sent again counts only if it explains everything.
+        // Without its reference runs, that stays open, so nothing may accuse the application.
+        let as_sent = Comparison { late: &late, ..*self }.explain_in_one_order(group)?;
+        Ok(if is_right(&as_sent) { as_sent } else { in_order })
+    }
+
+    fn explain_in_one_order(&self, group: &[usize]) -> Result<Explained, String> {
+        let (shape, trials) = self.refine(group)?;
+        let excuses = Excuses { comparison: self, shape: &shape, group };
+        let chosen = self.choose(&trials, &excuses)?;
+        let is_explained = self.violations(group, &chosen.differences) == 0;
+        // If the search gave up without an explanation, an untried combination may be the right one.
+        let mut outputs = self.with_search(&shape, group, |search| {
+            if trials.is_complete || is_explained {
+                self.against(search, chosen)
+            } else {
+                Ok(self.against_all(search, &trials))
+            }
+        })?;
+        // Step 4 keeps a difference that the fault may not have made from accusing the application.
+        excuses.apply(&mut outputs, &chosen.state)?;
+        if !is_explained {
+            self.with_search(&shape, group, |search| {
+                let explains =
+                    |state: &State| self.violations(group, &search.differences(state)) == 0;
+                excuses.excuse_requeued(&mut outputs, &chosen.copies, explains);
+            });
+        }
+        // Step 5 checks what a comparison of rows alone cannot see: their order and their files.
+        let right = self.with_copies(&chosen.copies)?;
+        for (number, compared) in group.iter().zip(&mut outputs) {
+            row_order::check(self, *number, &right, compared);
+            row_files::check(self, *number, &right, compared);
+            if self.outputs()[*number].is_discovered {
+                discovered::excuse(&self.outputs()[*number], compared);
+            }
+        }
+        Ok(causes::explained(self, group, outputs, &trials, chosen))
+    }
+
+    /// The result of an output that must be empty.
+    pub fn against_no_rows(&self, number: usize) -> Compared {
+        let output = &self.outputs()[number];
+        let differences = stated::differences(output, final_rows(self.run, number));
+        let differences = differences.expect("it states its rows");
+        Compared { view: View::of(output), differences, from_resends: 0, doubt: None }
+    }
+
+    /// Steps 1 and 2.
+    fn refine(&self, group: &[usize]) -> Result<(Cow<'_, Shape>, Trials), String> {
+        let mut shape = Cow::Borrowed(&self.expectation.shape);
+        let mut trials = self.with_search(&shape, group, |search| search.run())?;
+        let differs = |trials: &Trials, matters: &dyn Fn(usize, &Differences) -> bool| {
+            let nearest = trials.list.iter().min_by_key(|trial| trial.count());
+            let mut each = group.iter().zip(&nearest.expect("there is a trial").differences);
+            each.any(|(output, found)| matters(*output, found))
+        };
+        // A column that only numbers the rows differs when inputs change places. A run with the
+        // inputs reversed shows such columns.
+        if differs(&trials, &|output, found| may_be_by_order(&self.outputs()[output], found)) {
+            let reversed = (self.references)(&Variation::Reversed)?;
+            if let Some(refined) = shape.with_row_numbers(self.outputs(), &reversed, self.run) {
+                trials = self.with_search(&refined, group, |search| search.run())?;
+                shape = Cow::Owned(refined);
+            }
+        }
+        // An application that fails under a backlog shows no batches, and that is all.
+        if differs(&trials, &|output, found| {
+            found.count() > 0 && shape.as_batches(output).is_some()
+        }) && let Ok(backlog) = (self.references)(&Variation::Backlog)
+            && let Some(refined) = shape.with_batches(self.outputs(), &backlog)
+        {
+            trials = self.with_search(&refined, group, |search| search.run())?;
+            shape = Cow::Owned(refined);
+        }
+        Ok((shape, trials))
+    }
+
+    fn with_search<T>(&self, shape: &Shape, group: &[usize], work: impl FnOnce(&Search) -> T) -> T {
+        work(&Search {
+            outputs: self.outputs(),
+            has_same_clock: self.has_same_clock,
+            group,
+            shape,
+            observed: &shape.state_of(self.run),
+            copies: &Copies::of(
+                &self.run.application.sent,
+                &self.expectation.plain.application.sent,
+            ),
+            state_of: &|copies| Ok(shape.state_of(&*self.with_copies(copies)?)),
+        })
+    }
+
+    /// Step 3. Only a certain violation accuses, so those count first.
+    ///
+    /// A later row decides only among trials that are equal in the earlier ones:
+    ///
+    /// | rank | the chosen trial has |
+    /// |---|---|
+    /// | 0 | no certain violation: none that another order or pending work could explain |
+    /// | 1 | the fewest violations |
+    /// | 2 | the fewest differences, including those that the guarantees allow |
+    ///
+    /// Among equals, it is the one that was made first.
+    fn choose<'t>(&self, trials: &'t Trials, excuses: &Excuses) -> Result<&'t Trial, String> {
+        let group = excuses.group;
+        let mut ranks = Vec::new();
+        for trial in &trials.list {
+            let violations = self.violations(group, &trial.differences);
+            ranks.push([violations, violations, trial.count()]);
+        }
+        // Rank 0 can cost reference runs. It changes nothing if there is only one trial, or if a
+        // trial has no violation at all.
+        if ranks.len() > 1 && ranks.iter().all(|[violations, ..]| *violations > 0) {
+            for (rank, trial) in ranks.iter_mut().zip(&trials.list) {
+                let mut certain = excuses.without_order(&trial.differences)?;
+                if self.is_pending {
+                    certain = certain.iter().map(Differences::while_pending).collect();
+                }
+                rank[0] = self.violations(group, &certain).min(1);
+            }
+        } else {
+            ranks.iter_mut().for_each(|rank| rank[0] = 0);
+        }
+        let ranked = ranks.into_iter().zip(&trials.list);
+        Ok(ranked.min_by_key(|(rank, _)| *rank).expect("there is a trial").1)
+    }
+
+    /// The differences from one trial. A guarantee end to end also counts what its resends add.
+    ///
+    /// The *lenient* differences are those from the trial, and the *strict* ones those from the same
+    /// trial with at most one copy of each message. The first row that applies decides:
+    ///
+    /// | the output | differences |
+    /// |---|---|
+    /// | strictly differs only in links, and one of those is no measure | strict |
+    /// | is not judged end to end | lenient |
+    /// | violates its guarantee leniently, but not strictly | lenient |
+    /// | any other | strict |
+    fn against(&self, search: &Search, trial: &Trial) -> Result<Vec<Compared>, String> {
+        let once = at_most_once(&trial.copies);
+        let without_resends = if once == trial.copies {
+            trial.differences.clone()
+        } else {
+            search.differences(&(search.state_of)(&once)?)
+        };
+        let each = search.group.iter().zip(&trial.differences).zip(without_resends);
+        let compared = each.map(|((output, lenient), strict)| {
+            let violates = |found: &Differences| found.violations(&self.outputs()[*output]) > 0;
+            // A resend may repeat rows. One that only breaks a link has spoilt the first copy.
+            let is_spoilt = strict.links.len() == strict.count()
+                && strict.links.iter().any(|link| !link.is_measure);
+            let is_strict = is_spoilt
+                || (self.is_end_to_end(*output) && (violates(&strict) || !violates(lenient)));
+            let by_resends = strict.count().saturating_sub(lenient.count()) as u64;
+            let from_resends = if is_spoilt { 0 } else { by_resends };
+            let differences = if is_strict { strict } else { lenient.clone() };
+            Compared { view: view_of(search, *output), differences, from_resends, doubt: None }
+        });
+        Ok(compared.collect())
+    }
+
+    /// The differences if an untried combination may be the right one. The fewest and the most copies
+    /// bound the number of rows, so a loss or a duplicate beyond those is certain. A sum can have any
+    /// value in between.
+    fn against_all(&self, search: &Search, trials: &Trials) -> Vec<Compared> {
+        let compared = search.group.iter().map(|output| {
+            let is_allowed = |trial: &&Trial| {
+                !self.is_end_to_end(*output) || trial.copies == at_most_once(&trial.copies)
+            };
+            let states: Vec<&State> =
+                trials.list.iter().filter(is_allowed).map(|trial| &trial.state).collect();
+            let outside = search.outside(*output, &states);
+            Compared {
+                view: view_of(search, *output),
+                differences: Differences { wrong: Vec::new(), unexpected: Vec::new(), ..outside },
+                from_resends: 0,
+                doubt: Some(TOO_MANY.to_string()),
+            }
+        });
+        compared.collect()
+    }
+
+    /// Whether what a resend explains counts against an output. The probe is resent even if its input
+    /// says not to, and no guarantee covers that.
+    fn is_end_to_end(&self, output: usize) -> bool {
+        let Application { inputs, messages, .. } = self.application;
+        let mut messages = messages.iter().zip(&self.run.application.sent);
+        self.outputs()[output].is_end_to_end
+            && !messages
+                .any(|(message, sent)| sent.attempts() > 1 && !inputs[message.input].resends)
+    }
+}
+
+fn view_of(search: &Search, output: usize) -> View {
+    search.shape.views[output].clone().expect("the group has views")
+}
