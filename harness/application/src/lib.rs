@@ -2,7 +2,7 @@
 //!
 //! Nobody tells aftermath what the outputs should be. It learns that from *reference runs*, which
 //! have no faults. This crate starts no process and prints nothing: it asks for a run through
-//! [`References`], and gets plain values back.
+//! [`ReferenceRuns`], and gets plain values back.
 //!
 //! Suppose that a shop stores each order and charges it at a bank, and that it crashes between the
 //! two. Order 3 passes through the modules in this order:
@@ -28,6 +28,6 @@ mod rows;
 mod verdict;
 
 pub use expect::discovery::outputs as discovered_outputs;
-pub use expect::expectation::Expectation;
-pub use plan::references::References;
+pub use expect::expectation::ExpectedOutputs;
+pub use plan::references::ReferenceRuns;
 pub use verdict::{ApplicationRun, record};

@@ -1,20 +1,20 @@
 //! One run with its reference runs, and the results of comparing them.
 
-use crate::expect::expectation::Expectation;
-use crate::plan::Variation;
-use crate::plan::references::References;
-use crate::rows::differences::Differences;
+use crate::expect::expectation::ExpectedOutputs;
+use crate::plan::ReferenceVariation;
+use crate::plan::references::ReferenceRuns;
+use crate::rows::differences::RowDifferences;
 use aftermath_core::application::{Application, Output, View};
 use aftermath_core::workload::Recorded;
 use std::sync::Arc;
 
 /// One run, with all that it is compared with.
 #[derive(Clone, Copy)]
-pub struct Comparison<'a> {
+pub struct RunComparison<'a> {
     pub application: &'a Application,
     pub run: &'a Recorded,
-    pub expectation: &'a Expectation,
-    pub references: References<'a>,
+    pub expectation: &'a ExpectedOutputs,
+    pub references: ReferenceRuns<'a>,
     /// Whether rows may still have been on their way when the run ended.
     pub is_pending: bool,
     /// Whether the run has the same clock as the reference runs: a virtual one that no fault has set.
@@ -31,9 +31,9 @@ pub struct Comparison<'a> {
 
 /// The differences of one output that nothing explains.
 #[derive(Clone)]
-pub struct Compared {
+pub struct OutputDiff {
     pub view: View,
-    pub differences: Differences,
+    pub differences: RowDifferences,
     /// The differences that a resent input explains.
     pub from_resends: u64,
     /// Why further differences could be neither explained nor counted. It follows the output's name.
@@ -42,9 +42,9 @@ pub struct Compared {
 
 /// The result for some outputs that were explained together.
 #[derive(Default)]
-pub struct Explained {
+pub struct ExplainedOutputs {
     /// For each of those outputs.
-    pub outputs: Vec<Compared>,
+    pub outputs: Vec<OutputDiff>,
     /// What the differences mean, in terms of the inputs.
     pub causes: Vec<String>,
     /// What to write if the differences are intended.
@@ -53,7 +53,7 @@ pub struct Explained {
     pub doubt: Option<String>,
 }
 
-impl Comparison<'_> {
+impl RunComparison<'_> {
     pub fn outputs(&self) -> &[Output] {
         &self.application.outputs
     }
@@ -63,37 +63,40 @@ impl Comparison<'_> {
         if !self.order.is_empty() {
             let mut order = self.order.to_vec();
             order.sort_by_key(|message| self.late.contains(message));
-            return (self.references)(&Variation::Serial(copies.to_vec(), order));
+            return (self.references)(&ReferenceVariation::Serial(copies.to_vec(), order));
         }
         if !self.late.is_empty() {
-            return (self.references)(&Variation::Late(copies.to_vec(), self.late.to_vec()));
+            return (self.references)(&ReferenceVariation::Late(
+                copies.to_vec(),
+                self.late.to_vec(),
+            ));
         }
         if copies.iter().all(|count| *count == 1) {
             return Ok(Arc::clone(&self.expectation.plain));
         }
-        (self.references)(&Variation::Copies(copies.to_vec()))
+        (self.references)(&ReferenceVariation::Copies(copies.to_vec()))
     }
 
     /// The violations in the results of these outputs.
-    pub fn violations_in(&self, group: &[usize], explained: &Explained) -> usize {
+    pub fn violations_in(&self, group: &[usize], explained: &ExplainedOutputs) -> usize {
         let each = group.iter().zip(&explained.outputs);
         each.map(|(output, compared)| compared.differences.violations(&self.outputs()[*output]))
             .sum()
     }
 
     /// Whether those results have neither a violation nor a doubt.
-    pub fn is_right(&self, group: &[usize], explained: &Explained) -> bool {
+    pub fn is_right(&self, group: &[usize], explained: &ExplainedOutputs) -> bool {
         self.violations_in(group, explained) == 0
             && explained.outputs.iter().all(|compared| compared.doubt.is_none())
     }
 
-    pub fn violations(&self, group: &[usize], differences: &[Differences]) -> usize {
+    pub fn violations(&self, group: &[usize], differences: &[RowDifferences]) -> usize {
         let each = group.iter().zip(differences);
         each.map(|(output, found)| found.violations(&self.outputs()[*output])).sum()
     }
 }
 
 /// Whether another order of the inputs could make some of these differences.
-pub fn may_be_by_order(output: &Output, found: &Differences) -> bool {
+pub fn may_be_by_order(output: &Output, found: &RowDifferences) -> bool {
     !output.is_ordered && found.count() > found.duplicates.len()
 }

@@ -13,12 +13,12 @@ use std::ops::RangeInclusive;
 
 /// For each message, the numbers of copies that may have taken effect.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Copies(Vec<RangeInclusive<u32>>);
+pub struct PossibleCopies(Vec<RangeInclusive<u32>>);
 
-impl Copies {
+impl PossibleCopies {
     /// The copies of a run, given what became of each message in the plain reference run.
-    pub fn of(run: &[Sent], plain: &[Sent]) -> Copies {
-        Copies(run.iter().zip(plain).map(|(sent, normal)| range_of(sent, normal)).collect())
+    pub fn of(run: &[Sent], plain: &[Sent]) -> PossibleCopies {
+        PossibleCopies(run.iter().zip(plain).map(|(sent, normal)| range_of(sent, normal)).collect())
     }
 
     /// One copy of each message that can have one.

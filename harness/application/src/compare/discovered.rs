@@ -7,14 +7,14 @@
 //! | a lost row, a missing generated value or a broken link | broken |
 //! | a duplicated row, or one with other values | inconclusive, until the scenario has that output |
 
-use super::comparison::Compared;
+use super::comparison::OutputDiff;
 use crate::rows::differences::WrongRow;
 use crate::rows::wording;
 use aftermath_core::application::Output;
 use aftermath_record::words::plural;
 
 /// Takes back the differences of a discovered output that the user may not mind.
-pub fn excuse(output: &Output, compared: &mut Compared) {
+pub fn excuse(output: &Output, compared: &mut OutputDiff) {
     let found = &mut compared.differences;
     let changed = std::mem::take(&mut found.unexpected);
     found.lost.truncate(found.lost.len().saturating_sub(changed.len()));

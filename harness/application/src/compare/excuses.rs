@@ -9,14 +9,14 @@
 //! | the id of a process within a generated text | has the same number in every row |
 //! | time alone | lasts as long as this run |
 
-use super::comparison::{Compared, Comparison, may_be_by_order};
+use super::comparison::{OutputDiff, RunComparison, may_be_by_order};
 use crate::expect::columns::{agree, columns_of};
 use crate::expect::links::{colliding_times, moved_times};
-use crate::expect::shape::Shape;
-use crate::plan::Variation;
+use crate::expect::shape::OutputShape;
+use crate::plan::ReferenceVariation;
 use crate::plan::references::final_rows;
-use crate::rows::differences::{Differences, WrongRow, differing_columns, keyed, size};
-use crate::rows::state::{Keyed, Slot, State};
+use crate::rows::differences::{RowDifferences, WrongRow, differing_columns, keyed, size};
+use crate::rows::state::{OutputState, RowSlot, RowsByKey};
 use crate::rows::wording;
 use aftermath_core::application::{Compare, Row, View, counted};
 use aftermath_core::workload::Recorded;
@@ -44,19 +44,19 @@ const BY_TIME: &str = "still changes minutes after the last input, even without 
 const BY_LOGIN: &str = "differs, but it also changes with each login, and the application forgot \
     one after a fault; leave out the rows and columns that a login writes";
 
-pub struct Excuses<'a> {
-    pub comparison: &'a Comparison<'a>,
-    pub shape: &'a Shape,
+pub struct DifferenceExcuses<'a> {
+    pub comparison: &'a RunComparison<'a>,
+    pub shape: &'a OutputShape,
     /// The indices of the outputs.
     pub group: &'a [usize],
 }
 
-impl Excuses<'_> {
+impl DifferenceExcuses<'_> {
     /// Excuses what it can in each output of the group, whose differences are from the state `right`.
     ///
     /// # Errors
     /// Returns why a reference run that it needs has no result.
-    pub fn apply(&self, outputs: &mut [Compared], right: &State) -> Result<(), String> {
+    pub fn apply(&self, outputs: &mut [OutputDiff], right: &OutputState) -> Result<(), String> {
         for (number, compared) in self.group.iter().copied().zip(outputs) {
             if self.excuse_order(number, &mut compared.differences)? {
                 compared.doubt = Some(BY_ORDER.to_string());
@@ -75,12 +75,12 @@ impl Excuses<'_> {
     /// few inputs, it can give the usual rows by chance.
     pub fn excuse_requeued(
         &self,
-        outputs: &mut [Compared],
+        outputs: &mut [OutputDiff],
         copies: &[u32],
-        explains: impl Fn(&State) -> bool,
+        explains: impl Fn(&OutputState) -> bool,
     ) {
-        let Comparison { application, run, references, .. } = self.comparison;
-        let has_other_values = |(number, compared): (&usize, &Compared)| {
+        let RunComparison { application, run, references, .. } = self.comparison;
+        let has_other_values = |(number, compared): (&usize, &OutputDiff)| {
             let found = &compared.differences;
             let is_set = |wrong: &WrongRow| wrong.unset_column(&compared.view).is_none();
             !self.comparison.outputs()[*number].is_ordered
@@ -95,7 +95,7 @@ impl Excuses<'_> {
         let sent = application.load().partition_point(|message| message.due_ns <= fault_ns);
         let mut interrupted = (0..sent).rev().take(INTERRUPTED_MAX);
         let is_explained = interrupted.any(|message| {
-            references(&Variation::Requeued(copies.to_vec(), message))
+            references(&ReferenceVariation::Requeued(copies.to_vec(), message))
                 .is_ok_and(|requeued| explains(&self.shape.state_of(&requeued)))
         });
         if is_explained {
@@ -109,7 +109,10 @@ impl Excuses<'_> {
     }
 
     /// The differences of the group's outputs that no other order of the inputs could make.
-    pub fn without_order(&self, differences: &[Differences]) -> Result<Vec<Differences>, String> {
+    pub fn without_order(
+        &self,
+        differences: &[RowDifferences],
+    ) -> Result<Vec<RowDifferences>, String> {
         let mut rest = differences.to_vec();
         for (number, found) in self.group.iter().zip(&mut rest) {
             self.excuse_order(*number, found)?;
@@ -121,19 +124,20 @@ impl Excuses<'_> {
         self.shape.views[number].as_ref().expect("the group has views")
     }
 
-    fn rows(&self, number: usize, run: &Recorded) -> Keyed {
+    fn rows(&self, number: usize, run: &Recorded) -> RowsByKey {
         keyed(self.view(number), final_rows(run, number))
     }
 
     /// Returns whether it took back a difference.
-    fn excuse_order(&self, number: usize, found: &mut Differences) -> Result<bool, String> {
+    fn excuse_order(&self, number: usize, found: &mut RowDifferences) -> Result<bool, String> {
         if self.comparison.has_known_order
             || !may_be_by_order(&self.comparison.outputs()[number], found)
         {
             return Ok(false);
         }
         let plain = self.rows(number, &self.comparison.expectation.plain);
-        let reversed = self.rows(number, &*(self.comparison.references)(&Variation::Reversed)?);
+        let reversed =
+            self.rows(number, &*(self.comparison.references)(&ReferenceVariation::Reversed)?);
         if plain == reversed
             || repeats_a_number(&plain, &reversed, &self.rows(number, self.comparison.run))
         {
@@ -147,7 +151,7 @@ impl Excuses<'_> {
             }
         }
         // Another order may also give other keys. In a multiset, that is any row with other values.
-        let copies = |rows: &Keyed, key: &Row| rows.get(key).map_or(0, Vec::len);
+        let copies = |rows: &RowsByKey, key: &Row| rows.get(key).map_or(0, Vec::len);
         let moves = |key: &Row| copies(&plain, key) != copies(&reversed, key);
         found.wrong.retain(|wrong| {
             let has_moved = self.view(number).is_keyless(&wrong.expected) && moves(&wrong.expected);
@@ -174,7 +178,7 @@ impl Excuses<'_> {
 
     /// A number that is the same in all rows, beside a generated value, may be the id of a process or
     /// the count of an attempt.
-    fn excuse_constants(&self, number: usize, compared: &mut Compared) {
+    fn excuse_constants(&self, number: usize, compared: &mut OutputDiff) {
         let view = self.view(number);
         if compared.differences.wrong.is_empty() {
             return;
@@ -205,10 +209,10 @@ impl Excuses<'_> {
     }
 
     /// A row may point at the one before it, or share the id of its batch with others.
-    fn excuse_links(&self, number: usize, compared: &mut Compared) {
-        let mut variations = vec![(Variation::Backlog, "come at once")];
+    fn excuse_links(&self, number: usize, compared: &mut OutputDiff) {
+        let mut variations = vec![(ReferenceVariation::Backlog, "come at once")];
         if !self.comparison.outputs()[number].is_ordered {
-            variations.push((Variation::Reversed, "come in another order"));
+            variations.push((ReferenceVariation::Reversed, "come in another order"));
         }
         for (variation, how) in variations {
             let broken = &mut compared.differences.links;
@@ -228,7 +232,8 @@ impl Excuses<'_> {
                 collides(slot, other)
                     || (!collides(slot, &judged) && !moved_times(slot, other, plain).is_empty())
             });
-            let loose: BTreeSet<&Slot> = links.flat_map(|link| &link.slots).chain(times).collect();
+            let loose: BTreeSet<&RowSlot> =
+                links.flat_map(|link| &link.slots).chain(times).collect();
             if let Some(first) = broken.iter().find(|it| loose.contains(&it.slot)) {
                 compared.doubt = Some(format!(
                     "has a row whose {}, but such rows also change without a fault if the inputs \
@@ -242,7 +247,7 @@ impl Excuses<'_> {
     }
 
     /// The run with a backlog may have had no batch, because the application kept up with it.
-    fn excuse_batches(&self, number: usize, compared: &mut Compared, right: &State) {
+    fn excuse_batches(&self, number: usize, compared: &mut OutputDiff, right: &OutputState) {
         let output = &self.comparison.outputs()[number];
         let found = &compared.differences;
         if output.is_ordered || found.unexpected.is_empty() {
@@ -253,7 +258,8 @@ impl Excuses<'_> {
             |rows: Vec<Row>| keyed(&View { masks: Default::default(), ..view.clone() }, &rows);
         let observed = self.view(number).reduce(final_rows(self.comparison.run, number));
         let expected = right.rows[number].values().flatten().cloned().collect();
-        let by_elements = Differences::of(&view, &elements_of(observed), &[&elements_of(expected)]);
+        let by_elements =
+            RowDifferences::of(&view, &elements_of(observed), &[&elements_of(expected)]);
         if by_elements.violations(output) == 0 {
             take_back_all(compared, BY_BATCHES);
         }
@@ -261,8 +267,8 @@ impl Excuses<'_> {
 
     /// Whether the output changed later than the plain reference run has watched any input, or has
     /// lost a row that it had. Otherwise the long wait has changed nothing.
-    fn may_be_by_time(&self, number: usize, compared: &Compared) -> bool {
-        let Comparison { run, expectation, .. } = self.comparison;
+    fn may_be_by_time(&self, number: usize, compared: &OutputDiff) -> bool {
+        let RunComparison { run, expectation, .. } = self.comparison;
         let view = &compared.view;
         let changes = &run.application.outputs[number].changes;
         let watched_ns = expectation.plain.application.quiet_for_ns.unwrap_or(0);
@@ -273,16 +279,17 @@ impl Excuses<'_> {
     }
 
     /// Takes back all differences if the output changes while a run merely waits, as this one has.
-    fn excuse_time(&self, number: usize, compared: &mut Compared) -> Result<(), String> {
-        let Comparison { run, expectation, references, .. } = self.comparison;
+    fn excuse_time(&self, number: usize, compared: &mut OutputDiff) -> Result<(), String> {
+        let RunComparison { run, expectation, references, .. } = self.comparison;
         if compared.differences.count() == 0
             || run.length_ns <= expectation.plain.length_ns + LENGTH_STEP_NS
             || !self.may_be_by_time(number, compared)
         {
             return Ok(());
         }
-        let longer =
-            references(&Variation::Longer(run.length_ns.next_multiple_of(LENGTH_STEP_NS)))?;
+        let longer = references(&ReferenceVariation::Longer(
+            run.length_ns.next_multiple_of(LENGTH_STEP_NS),
+        ))?;
         if self.rows(number, &longer) != self.rows(number, &expectation.plain) {
             take_back_all(compared, BY_TIME);
         }
@@ -290,12 +297,12 @@ impl Excuses<'_> {
     }
 
     /// Takes back all differences if a login was repeated, and that alone changes the output.
-    fn excuse_login(&self, number: usize, compared: &mut Compared) -> Result<(), String> {
-        let Comparison { run, expectation, references, .. } = self.comparison;
+    fn excuse_login(&self, number: usize, compared: &mut OutputDiff) -> Result<(), String> {
+        let RunComparison { run, expectation, references, .. } = self.comparison;
         if compared.differences.count() == 0 || !run.application.has_repeated_login {
             return Ok(());
         }
-        let twice = references(&Variation::TwoLogins)?;
+        let twice = references(&ReferenceVariation::TwoLogins)?;
         if self.rows(number, &twice) != self.rows(number, &expectation.plain) {
             take_back_all(compared, BY_LOGIN);
         }
@@ -305,8 +312,8 @@ impl Excuses<'_> {
 
 /// Whether two different rows share a value of a column that hands out the same values, each once, in
 /// any order of the inputs. No order gives two invoices one number.
-fn repeats_a_number(plain: &Keyed, reversed: &Keyed, observed: &Keyed) -> bool {
-    fn values<'a>(rows: &'a Keyed, column: &str) -> BTreeMap<&'a String, u64> {
+fn repeats_a_number(plain: &RowsByKey, reversed: &RowsByKey, observed: &RowsByKey) -> bool {
+    fn values<'a>(rows: &'a RowsByKey, column: &str) -> BTreeMap<&'a String, u64> {
         let distinct: BTreeSet<&Row> = rows.values().flatten().collect();
         counted(distinct.into_iter().filter_map(|row| row.get(column)))
     }
@@ -325,8 +332,8 @@ fn repeats_a_number(plain: &Keyed, reversed: &Keyed, observed: &Keyed) -> bool {
     })
 }
 
-fn take_back_all(compared: &mut Compared, doubt: &str) {
+fn take_back_all(compared: &mut OutputDiff, doubt: &str) {
     let delivered = compared.differences.delivered;
-    compared.differences = Differences { delivered, ..Differences::default() };
+    compared.differences = RowDifferences { delivered, ..RowDifferences::default() };
     compared.doubt = Some(doubt.to_string());
 }

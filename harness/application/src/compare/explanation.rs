@@ -12,11 +12,11 @@
 //! | 2 orders, 1 invoice | 1 order, 1 invoice | 2 orders, 2 invoices | half an effect |
 //! | 2 orders, 2 invoices | 1 order, 1 invoice | 1 order, 1 invoice | duplicates |
 
-use super::copies::Copies;
+use super::copies::PossibleCopies;
 use crate::expect::links::{colliding_times, joined_links, moved_times, outgrown_numbers};
-use crate::expect::shape::Shape;
-use crate::rows::differences::{BrokenLink, Differences, size};
-use crate::rows::state::State;
+use crate::expect::shape::OutputShape;
+use crate::rows::differences::{BrokenLink, RowDifferences, size};
+use crate::rows::state::OutputState;
 use aftermath_core::application::Output;
 use std::collections::BTreeSet;
 
@@ -24,27 +24,27 @@ use std::collections::BTreeSet;
 const TRIALS_MAX: usize = 16;
 
 /// Makes the reference run that sends each message so often, and returns its state.
-pub type StateOf<'a> = &'a dyn Fn(&[u32]) -> Result<State, String>;
+pub type StateOfCopies<'a> = &'a dyn Fn(&[u32]) -> Result<OutputState, String>;
 
 /// The outputs of a run that must be explained together.
-pub struct Search<'a> {
+pub struct ReferenceSearch<'a> {
     pub outputs: &'a [Output],
     /// The indices of the outputs that are explained. All of them have a view.
     pub group: &'a [usize],
-    pub shape: &'a Shape,
-    pub observed: &'a State,
-    pub copies: &'a Copies,
-    pub state_of: StateOf<'a>,
+    pub shape: &'a OutputShape,
+    pub observed: &'a OutputState,
+    pub copies: &'a PossibleCopies,
+    pub state_of: StateOfCopies<'a>,
     /// Whether all runs have the same clock, so that their times can be compared.
     pub has_same_clock: bool,
 }
 
 /// One reference run, compared with the judged run.
-pub struct Trial {
+pub struct CandidateReference {
     pub copies: Vec<u32>,
-    pub state: State,
+    pub state: OutputState,
     /// For each output of the group.
-    pub differences: Vec<Differences>,
+    pub differences: Vec<RowDifferences>,
     /// The messages of which one more copy is still worth a trial, the next one last.
     to_raise: Vec<usize>,
     /// The messages of which further copies cannot explain the run.
@@ -52,19 +52,19 @@ pub struct Trial {
 }
 
 /// The trials in the order in which they were made. There is at least one.
-pub struct Trials {
-    pub list: Vec<Trial>,
+pub struct CandidateReferences {
+    pub list: Vec<CandidateReference>,
     /// Whether one has no difference, or no further one could do better.
     pub is_complete: bool,
 }
 
-impl Trial {
+impl CandidateReference {
     pub fn count(&self) -> usize {
-        self.differences.iter().map(Differences::count).sum()
+        self.differences.iter().map(RowDifferences::count).sum()
     }
 }
 
-impl Search<'_> {
+impl ReferenceSearch<'_> {
     /// Tries the likely copies first. Then it adds one copy at a time to the nearest trial.
     ///
     /// | the search ends when | `is_complete` |
@@ -75,14 +75,15 @@ impl Search<'_> {
     ///
     /// # Errors
     /// Returns why a reference run has no result.
-    pub fn run(&self) -> Result<Trials, String> {
-        let mut list: Vec<Trial> = Vec::new();
-        let is_new = |list: &[Trial], copies: &[u32]| list.iter().all(|it| it.copies != copies);
+    pub fn run(&self) -> Result<CandidateReferences, String> {
+        let mut list: Vec<CandidateReference> = Vec::new();
+        let is_new =
+            |list: &[CandidateReference], copies: &[u32]| list.iter().all(|it| it.copies != copies);
         // These are taken from the end: one copy of each message, then the most, then the fewest.
         let mut likely = vec![self.copies.fewest(), self.copies.most(), self.copies.once()];
         loop {
             if list.last().is_some_and(|trial| trial.count() == 0) {
-                return Ok(Trials { list, is_complete: true });
+                return Ok(CandidateReferences { list, is_complete: true });
             }
             if let Some(copies) = likely.pop() {
                 if is_new(&list, &copies) {
@@ -93,7 +94,7 @@ impl Search<'_> {
             // Every trial has left differences, and the one with the fewest is the best start.
             let open = list.iter().enumerate().filter(|(_, trial)| !trial.to_raise.is_empty());
             let Some((nearest, _)) = open.min_by_key(|(_, trial)| trial.count()) else {
-                return Ok(Trials { list, is_complete: true });
+                return Ok(CandidateReferences { list, is_complete: true });
             };
             let message = list[nearest].to_raise.pop().expect("the trial is open");
             let mut copies = list[nearest].copies.clone();
@@ -103,7 +104,7 @@ impl Search<'_> {
             }
             // Each trial costs a reference run, and the combinations can be too many to try.
             if list.len() == TRIALS_MAX {
-                return Ok(Trials { list, is_complete: false });
+                return Ok(CandidateReferences { list, is_complete: false });
             }
             let trial = self.raised(&list[nearest], message, copies)?;
             list.push(trial);
@@ -112,7 +113,12 @@ impl Search<'_> {
 
     /// The trial with one more copy of a message than its parent. If that copy is a repeated one and
     /// changes nothing, or adds rows that the run lacks, then further ones would do the same.
-    fn raised(&self, parent: &Trial, message: usize, copies: Vec<u32>) -> Result<Trial, String> {
+    fn raised(
+        &self,
+        parent: &CandidateReference,
+        message: usize,
+        copies: Vec<u32>,
+    ) -> Result<CandidateReference, String> {
         let is_repeated = copies[message] > 1;
         let mut trial = self.trial(copies, parent.closed.clone(), Some(message))?;
         let outgrows = |output: &usize| {
@@ -139,7 +145,7 @@ impl Search<'_> {
         copies: Vec<u32>,
         closed: BTreeSet<usize>,
         raised: Option<usize>,
-    ) -> Result<Trial, String> {
+    ) -> Result<CandidateReference, String> {
         let state = (self.state_of)(&copies)?;
         let most = self.copies.most();
         let mut to_raise = self.copies.doubtful();
@@ -152,12 +158,18 @@ impl Search<'_> {
         }
         to_raise.sort_by_key(|message| raised.is_some_and(|raised| *message < raised));
         to_raise.reverse();
-        Ok(Trial { differences: self.differences(&state), copies, state, to_raise, closed })
+        Ok(CandidateReference {
+            differences: self.differences(&state),
+            copies,
+            state,
+            to_raise,
+            closed,
+        })
     }
 
     /// How each output of the group differs from a state. Links are checked between right rows only.
-    pub fn differences(&self, right: &State) -> Vec<Differences> {
-        let mut all: Vec<Differences> =
+    pub fn differences(&self, right: &OutputState) -> Vec<RowDifferences> {
+        let mut all: Vec<RowDifferences> =
             self.group.iter().map(|output| self.outside(*output, &[right])).collect();
         let place_of = |output: usize| self.group.iter().position(|other| *other == output);
         let has_right_rows = |output: usize| {
@@ -193,9 +205,9 @@ impl Search<'_> {
     }
 
     /// The rows of one output that lie outside the range of these states.
-    pub fn outside(&self, output: usize, right: &[&State]) -> Differences {
+    pub fn outside(&self, output: usize, right: &[&OutputState]) -> RowDifferences {
         let view = self.shape.views[output].as_ref().expect("the group has views");
         let right: Vec<_> = right.iter().map(|state| &state.rows[output]).collect();
-        Differences::of(view, &self.observed.rows[output], &right)
+        RowDifferences::of(view, &self.observed.rows[output], &right)
     }
 }

@@ -10,7 +10,7 @@
 //! | was rejected for good, although those before it were acknowledged | is inconclusive |
 //! | fails in the same way without faults, in the order that explains the run | may hold |
 
-use super::comparison::Comparison;
+use super::comparison::RunComparison;
 use aftermath_core::application::Application;
 use aftermath_core::workload::Recorded;
 
@@ -33,7 +33,7 @@ pub fn never_accepted(application: &Application, plain: &Recorded) -> Option<Str
 }
 
 /// Why the run cannot hold, if it is explained by a reference run with these copies.
-pub fn unfinished(comparison: &Comparison, copies: &[u32]) -> Option<String> {
+pub fn unfinished(comparison: &RunComparison, copies: &[u32]) -> Option<String> {
     let messages = 0..comparison.application.messages.len();
     let missing: Vec<usize> =
         messages.filter(|message| copies[*message] == 0 && is_owed(comparison, *message)).collect();
@@ -52,8 +52,8 @@ pub fn unfinished(comparison: &Comparison, copies: &[u32]) -> Option<String> {
     missing.into_iter().find(succeeds).map(|message| reason(comparison, message))
 }
 
-fn is_owed(comparison: &Comparison, message: usize) -> bool {
-    let Comparison { application, run, expectation, .. } = comparison;
+fn is_owed(comparison: &RunComparison, message: usize) -> bool {
+    let RunComparison { application, run, expectation, .. } = comparison;
     let sent = &run.application.sent;
     let earlier = application.earlier_in_flow(message);
     let is_normally_acknowledged =
@@ -70,8 +70,8 @@ fn is_owed(comparison: &Comparison, message: usize) -> bool {
     }
 }
 
-fn reason(comparison: &Comparison, message: usize) -> String {
-    let Comparison { application, run, .. } = comparison;
+fn reason(comparison: &RunComparison, message: usize) -> String {
+    let RunComparison { application, run, .. } = comparison;
     let sent = &run.application.sent;
     let id = &application.messages[message].id;
     let error_of = |message: usize| sent[message].error.as_deref().unwrap_or("no answer");

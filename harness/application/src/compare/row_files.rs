@@ -4,10 +4,10 @@
 //! without faults uses for other rows, such as the folder of another supplier. Those runs must also
 //! agree on the file of each row, the one with the inputs in reverse included.
 
-use super::comparison::{Compared, Comparison};
-use crate::plan::Variation;
+use super::comparison::{OutputDiff, RunComparison};
+use crate::plan::ReferenceVariation;
 use crate::plan::references::final_rows;
-use crate::rows::differences::Misplaced;
+use crate::rows::differences::MisplacedRow;
 use crate::rows::wording;
 use aftermath_core::application::cells::{FILE, is_beside};
 use aftermath_core::application::{Row, View};
@@ -19,7 +19,12 @@ type Files = BTreeMap<Row, BTreeSet<String>>;
 
 /// Enters the first row that is in a wrong file, if the rows of an output are otherwise right. `right`
 /// is the run without faults that has explained them.
-pub fn check(comparison: &Comparison, number: usize, right: &Recorded, compared: &mut Compared) {
+pub fn check(
+    comparison: &RunComparison,
+    number: usize,
+    right: &Recorded,
+    compared: &mut OutputDiff,
+) {
     let output = &comparison.outputs()[number];
     if compared.view.left_out.contains(FILE) || compared.differences.violations(output) > 0 {
         return;
@@ -27,7 +32,7 @@ pub fn check(comparison: &Comparison, number: usize, right: &Recorded, compared:
     let files_of = |run: &Recorded| files(&compared.view, final_rows(run, number));
     let Some(text) = first_misplaced(&files_of(comparison.run), &files_of(right)) else { return };
     let plain = files_of(&comparison.expectation.plain);
-    let reversed = || (comparison.references)(&Variation::Reversed);
+    let reversed = || (comparison.references)(&ReferenceVariation::Reversed);
     if files_of(&comparison.expectation.shifted) == plain
         && reversed().ok().is_none_or(|run| files_of(&run) == plain)
     {
@@ -35,7 +40,7 @@ pub fn check(comparison: &Comparison, number: usize, right: &Recorded, compared:
             "if a row of {} may be in any of its files, write `ignore = [\"{FILE}\"]`",
             output.name
         );
-        compared.differences.misplaced = Some(Misplaced { text, remedy });
+        compared.differences.misplaced = Some(MisplacedRow { text, remedy });
     }
 }
 

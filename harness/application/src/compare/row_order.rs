@@ -8,10 +8,10 @@
 //!
 //! That order counts only if the runs without faults agree on it, also the one with a backlog.
 
-use super::comparison::{Compared, Comparison};
-use crate::plan::Variation;
+use super::comparison::{OutputDiff, RunComparison};
+use crate::plan::ReferenceVariation;
 use crate::plan::references::final_rows;
-use crate::rows::differences::Misplaced;
+use crate::rows::differences::MisplacedRow;
 use crate::rows::wording;
 use aftermath_core::application::cells::is_beside;
 use aftermath_core::application::{Channel, Compare, Row, Source, View};
@@ -20,7 +20,12 @@ use std::collections::BTreeSet;
 
 /// Enters the first row that is out of place, if the rows of an output are otherwise right. `right`
 /// is the run without faults that has explained them.
-pub fn check(comparison: &Comparison, number: usize, right: &Recorded, compared: &mut Compared) {
+pub fn check(
+    comparison: &RunComparison,
+    number: usize,
+    right: &Recorded,
+    compared: &mut OutputDiff,
+) {
     let output = &comparison.outputs()[number];
     let view = &compared.view;
     if !output.is_ordered
@@ -38,7 +43,7 @@ pub fn check(comparison: &Comparison, number: usize, right: &Recorded, compared:
     };
     let plain = order_of(&comparison.expectation.plain);
     let agrees = |run: &Recorded| overtaking(&order_of(run), &plain).is_none();
-    let backlog = || (comparison.references)(&Variation::Backlog);
+    let backlog = || (comparison.references)(&ReferenceVariation::Backlog);
     if agrees(&comparison.expectation.shifted) && backlog().ok().is_none_or(|run| agrees(&run)) {
         let text = format!("{} comes before {}", wording::row(&early), wording::row(&late));
         let remedy = format!(
@@ -46,7 +51,7 @@ pub fn check(comparison: &Comparison, number: usize, right: &Recorded, compared:
              `ordered = true`",
             output.name
         );
-        compared.differences.misplaced = Some(Misplaced { text, remedy });
+        compared.differences.misplaced = Some(MisplacedRow { text, remedy });
     }
 }
 

@@ -18,7 +18,7 @@ use aftermath_core::application::{Compare, Output, Row, View, counted, sum};
 use aftermath_core::claims::Claims;
 use std::collections::BTreeSet;
 
-pub type Columns = BTreeSet<String>;
+pub type ColumnNames = BTreeSet<String>;
 
 /// A mask can keep only the first so many numbers of a cell.
 const NUMBERS_MAX: usize = 8;
@@ -47,7 +47,7 @@ pub fn stable_view(written: &View, runs: &[&[Row]]) -> Result<View, String> {
         ));
     }
     let shown = columns_of(tables.iter().flatten());
-    let key: Columns = view.key.iter().cloned().collect();
+    let key: ColumnNames = view.key.iter().cloned().collect();
     let mut kept = if !key.is_empty() && agree(&tables, &key) {
         grown(key, &tables, &shown)
     } else {
@@ -68,7 +68,7 @@ pub fn stable_view(written: &View, runs: &[&[Row]]) -> Result<View, String> {
     Ok(view)
 }
 
-pub fn columns_of<'a>(rows: impl Iterator<Item = &'a Row>) -> Columns {
+pub fn columns_of<'a>(rows: impl Iterator<Item = &'a Row>) -> ColumnNames {
     let names: BTreeSet<&String> = rows.flat_map(Row::keys).collect();
     names.into_iter().cloned().collect()
 }
@@ -78,14 +78,14 @@ fn tables_of(view: &View, runs: &[&[Row]]) -> Vec<Vec<Row>> {
 }
 
 /// Whether all tables have the same rows, if only these columns are looked at.
-pub fn agree(tables: &[Vec<Row>], columns: &Columns) -> bool {
+pub fn agree(tables: &[Vec<Row>], columns: &ColumnNames) -> bool {
     agree_with(tables, columns, |_| None)
 }
 
 /// The same with one further cell, which is computed from each row.
 fn agree_with(
     tables: &[Vec<Row>],
-    columns: &Columns,
+    columns: &ColumnNames,
     further: impl Fn(&Row) -> Option<String>,
 ) -> bool {
     let mut counts = tables.iter().map(|table| {
@@ -98,8 +98,8 @@ fn agree_with(
 }
 
 /// The columns that have a JSON array in some row.
-pub fn list_columns(view: &View, rows: &[Row]) -> Columns {
-    let mut lists = Columns::new();
+pub fn list_columns(view: &View, rows: &[Row]) -> ColumnNames {
+    let mut lists = ColumnNames::new();
     for row in rows.iter().filter(|row| !is_beside(row)) {
         lists.extend(row.keys().filter(|column| elements(row, column).is_some()).cloned());
     }
@@ -124,7 +124,9 @@ pub fn with_sums(mut view: View, output: &Output, runs: &[&[Row]]) -> View {
     let tables = tables_of(&written, runs);
     let is_conserved = |column: &String| {
         let sums: BTreeSet<String> = tables.iter().map(|table| sum(table, column)).collect();
-        sums.len() == 1 && !sums.contains("0") && !agree(&tables, &Columns::from([column.clone()]))
+        sums.len() == 1
+            && !sums.contains("0")
+            && !agree(&tables, &ColumnNames::from([column.clone()]))
     };
     let hidden = |column: &String| {
         [column.clone(), format!("{INHERITED}{column}")]
@@ -151,7 +153,7 @@ fn with_lists(written: &View, runs: &[&[Row]]) -> View {
         let tables = tables_of(&view, runs);
         let varies = |column: &String| {
             written.left_out.iter().any(|ignored| is_within(ignored, column))
-                || !agree(&tables, &Columns::from([column.clone()]))
+                || !agree(&tables, &ColumnNames::from([column.clone()]))
         };
         let mut wider = list_columns(&view, &tables[0]).into_iter().filter(varies).map(|column| {
             let mut wider = view.clone();
@@ -166,7 +168,7 @@ fn with_lists(written: &View, runs: &[&[Row]]) -> View {
 }
 
 /// Adds each column that keeps the runs in agreement.
-fn grown(mut kept: Columns, tables: &[Vec<Row>], shown: &Columns) -> Columns {
+fn grown(mut kept: ColumnNames, tables: &[Vec<Row>], shown: &ColumnNames) -> ColumnNames {
     for column in shown {
         if kept.insert(column.clone()) && !agree(tables, &kept) {
             kept.remove(column);
@@ -177,17 +179,17 @@ fn grown(mut kept: Columns, tables: &[Vec<Row>], shown: &Columns) -> Columns {
 
 /// Without a key, nothing says which of two columns that disagree with each other is the stable one.
 /// It is taken to be the one that agrees with more of the rest.
-fn largest_consistent_set(tables: &[Vec<Row>], shown: &Columns) -> Result<Columns, String> {
-    let alone = shown.iter().map(|column| Columns::from([column.clone()]));
-    let alone: Vec<Columns> = alone.filter(|column| agree(tables, column)).collect();
-    let stable: Columns = alone.iter().flatten().cloned().collect();
+fn largest_consistent_set(tables: &[Vec<Row>], shown: &ColumnNames) -> Result<ColumnNames, String> {
+    let alone = shown.iter().map(|column| ColumnNames::from([column.clone()]));
+    let alone: Vec<ColumnNames> = alone.filter(|column| agree(tables, column)).collect();
+    let stable: ColumnNames = alone.iter().flatten().cloned().collect();
     if agree(tables, &stable) {
         return Ok(stable);
     }
-    let sets: BTreeSet<Columns> =
+    let sets: BTreeSet<ColumnNames> =
         alone.into_iter().map(|seed| grown(seed, tables, &stable)).collect();
-    let size = sets.iter().map(Columns::len).max().unwrap_or(0);
-    let largest: Vec<Columns> = sets.into_iter().filter(|set| set.len() == size).collect();
+    let size = sets.iter().map(ColumnNames::len).max().unwrap_or(0);
+    let largest: Vec<ColumnNames> = sets.into_iter().filter(|set| set.len() == size).collect();
     match &largest[..] {
         [only] => Ok(only.clone()),
         _ => Err(format!(
@@ -199,7 +201,7 @@ fn largest_consistent_set(tables: &[Vec<Row>], shown: &Columns) -> Result<Column
 }
 
 /// The mask that hides the least of a column, and still lets the runs agree.
-fn least_mask(tables: &[Vec<Row>], kept: &Columns, column: &str) -> Option<Mask> {
+fn least_mask(tables: &[Vec<Row>], kept: &ColumnNames, column: &str) -> Option<Mask> {
     let fits =
         |mask: &Mask| agree_with(tables, kept, |row| Some(mask.apply(row.get(column)?).text));
     if fits(&Mask::Ids) {
@@ -268,7 +270,7 @@ pub fn check_what_is_left(
     rows: &[Row],
     is_linked: impl Fn(&str) -> bool,
 ) -> Result<(), String> {
-    let hidden: Columns =
+    let hidden: ColumnNames =
         view.masks.keys().chain(view.left_out.difference(&written.left_out)).cloned().collect();
     if hidden.is_empty() || hidden.iter().any(|column| is_linked(column)) {
         return Ok(());

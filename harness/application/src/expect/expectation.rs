@@ -1,10 +1,10 @@
 //! What the two main reference runs say about every other run of an application.
 
 use super::columns::{stable_view, with_sums};
-use super::shape::Shape;
+use super::shape::OutputShape;
 use super::stated;
-use crate::plan::Variation;
-use crate::plan::references::{References, final_rows};
+use crate::plan::ReferenceVariation;
+use crate::plan::references::{ReferenceRuns, final_rows};
 use crate::rows::wording;
 use aftermath_core::application::cells::{BESIDE, is_beside, is_count};
 use aftermath_core::application::{Application, Goal, Output, OutputLog, Row, View, counted};
@@ -16,22 +16,25 @@ use std::sync::Arc;
 /// Faults can come until this long after the last row, so that they reach its acknowledgement, ns.
 const AFTER_LAST_ROW_NS: Nanos = 500 * MILLISECOND;
 
-pub struct Expectation {
+pub struct ExpectedOutputs {
     /// The run of the scenario as it is written.
     pub plain: Arc<Recorded>,
     /// The run with another seed, other delays and other ids.
     pub shifted: Arc<Recorded>,
-    pub shape: Shape,
+    pub shape: OutputShape,
     /// What the servers hold at the end of a run without faults.
     pub normal_holdings: Holdings,
 }
 
-impl Expectation {
+impl ExpectedOutputs {
     /// # Errors
     /// Returns why a reference run has no result.
-    pub fn new(application: &Application, references: References) -> Result<Expectation, String> {
-        let plain = references(&Variation::Plain)?;
-        let shifted = references(&Variation::Shifted)?;
+    pub fn new(
+        application: &Application,
+        references: ReferenceRuns,
+    ) -> Result<ExpectedOutputs, String> {
+        let plain = references(&ReferenceVariation::Plain)?;
+        let shifted = references(&ReferenceVariation::Shifted)?;
         let mut views = Vec::new();
         for (number, output) in application.outputs.iter().enumerate() {
             let view = view_of(output, number, &plain, &shifted);
@@ -39,8 +42,9 @@ impl Expectation {
         }
         let mut normal_holdings = plain.application.holdings.clone();
         normal_holdings.merge(shifted.application.holdings.clone());
-        let shape = Shape::new(&application.outputs, views, [&plain, &shifted].map(Arc::clone));
-        Ok(Expectation { plain, shifted, shape, normal_holdings })
+        let shape =
+            OutputShape::new(&application.outputs, views, [&plain, &shifted].map(Arc::clone));
+        Ok(ExpectedOutputs { plain, shifted, shape, normal_holdings })
     }
 
     /// Tells a run which rows to wait for, and lets its load cover all work on the inputs.

@@ -3,12 +3,12 @@
 //! Servers are made to skip their sequences, but these cannot be. So they are equal in the two main
 //! reference runs, and show only in a run with the inputs in reverse.
 
-use super::columns::{Columns, agree, columns_of};
+use super::columns::{ColumnNames, agree, columns_of};
 use aftermath_core::application::{OutputLog, Row, View, counted};
 use std::collections::BTreeSet;
 
 /// One output in the runs that tell its row numbers.
-pub struct Numbering<'a> {
+pub struct RowNumbering<'a> {
     pub view: &'a View,
     pub plain: &'a OutputLog,
     pub reversed: &'a OutputLog,
@@ -16,20 +16,20 @@ pub struct Numbering<'a> {
     pub judged: &'a [Row],
 }
 
-impl Numbering<'_> {
+impl RowNumbering<'_> {
     /// The columns that count the rows in the order of their arrival, and those that `point` at such a
     /// column of another output. There are none unless they explain all that the order changes.
     ///
     /// A number that the judged rows have twice is no such gap or reordering as a sequence shows, so
     /// its column is still compared.
-    pub fn columns(&self, points: impl Fn(&str) -> bool) -> Columns {
+    pub fn columns(&self, points: impl Fn(&str) -> bool) -> ColumnNames {
         let view = self.view;
         let tables = [self.plain, self.reversed].map(|log| view.reduce(&log.rows));
         let distinct: BTreeSet<Row> = view.reduce(self.judged).into_iter().collect();
         let shown = columns_of(tables[0].iter());
-        let mut numbers = Columns::new();
+        let mut numbers = ColumnNames::new();
         for column in shown.iter().filter(|column| !view.masks.contains_key(*column)) {
-            let has_same_values = agree(&tables, &Columns::from([column.clone()]));
+            let has_same_values = agree(&tables, &ColumnNames::from([column.clone()]));
             let is_unique =
                 counted(distinct.iter().map(|row| row.get(column))).len() == distinct.len();
             let counts = counts_up(self.plain, column) && counts_up(self.reversed, column);
@@ -37,7 +37,7 @@ impl Numbering<'_> {
                 numbers.insert(column.clone());
             }
         }
-        let mut rest: Columns = shown.difference(&numbers).cloned().collect();
+        let mut rest: ColumnNames = shown.difference(&numbers).cloned().collect();
         let pointers: Vec<String> = rest.iter().filter(|column| points(column)).cloned().collect();
         rest.retain(|column| !pointers.contains(column));
         // A column that stays with its row in any order comes from the inputs, whatever its name.
@@ -49,7 +49,7 @@ impl Numbering<'_> {
             }
         }
         let explains_difference = !agree(&tables, &shown) && agree(&tables, &rest);
-        if explains_difference && !rest.is_empty() { numbers } else { Columns::new() }
+        if explains_difference && !rest.is_empty() { numbers } else { ColumnNames::new() }
     }
 }
 

@@ -5,10 +5,10 @@
 //! differs under it.
 
 use super::columns::{as_batches, check_what_is_left, stable_view, with_sums};
-use super::links::{self, Evidence, Link};
-use super::row_numbers::Numbering;
+use super::links::{self, LinkEvidence, ValueLink};
+use super::row_numbers::RowNumbering;
 use crate::plan::references::final_rows;
-use crate::rows::state::{Slot, State};
+use crate::rows::state::{OutputState, RowSlot};
 use aftermath_core::application::masks::Mask;
 use aftermath_core::application::{Output, View};
 use aftermath_core::workload::Recorded;
@@ -16,27 +16,27 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 #[derive(Clone)]
-pub struct Shape {
+pub struct OutputShape {
     /// For each output, the part that is compared, or else the reason why none can be.
     pub views: Vec<Result<View, String>>,
-    pub links: Vec<Link>,
+    pub links: Vec<ValueLink>,
     /// The slots whose times are near each other in the runs without faults.
-    pub steady_times: Vec<Slot>,
+    pub steady_times: Vec<RowSlot>,
     /// The columns that number their rows, each with the index of its output.
     row_numbers: BTreeSet<(usize, String)>,
     /// The plain and the shifted reference run.
     runs: [Arc<Recorded>; 2],
 }
 
-impl Shape {
+impl OutputShape {
     pub fn new(
         outputs: &[Output],
         views: Vec<Result<View, String>>,
         runs: [Arc<Recorded>; 2],
-    ) -> Shape {
+    ) -> OutputShape {
         let row_numbers = BTreeSet::new();
         let mut shape =
-            Shape { views, links: Vec::new(), steady_times: Vec::new(), row_numbers, runs }
+            OutputShape { views, links: Vec::new(), steady_times: Vec::new(), row_numbers, runs }
                 .with_links(outputs);
         for (number, output) in outputs.iter().enumerate() {
             let Ok(view) = &shape.views[number] else { continue };
@@ -53,15 +53,15 @@ impl Shape {
         shape
     }
 
-    pub fn state_of(&self, run: &Recorded) -> State {
-        State::of(&self.views, run)
+    pub fn state_of(&self, run: &Recorded) -> OutputState {
+        OutputState::of(&self.views, run)
     }
 
-    fn with_links(mut self, outputs: &[Output]) -> Shape {
+    fn with_links(mut self, outputs: &[Output]) -> OutputShape {
         let states = &self.runs.each_ref().map(|run| self.state_of(run));
-        let evidence = Evidence { outputs, states, row_numbers: &self.row_numbers };
+        let evidence = LinkEvidence { outputs, states, row_numbers: &self.row_numbers };
         self.links = evidence.links();
-        let is_steady = |slot: &&Slot| links::is_steady(slot, &states[1], &states[0]);
+        let is_steady = |slot: &&RowSlot| links::is_steady(slot, &states[1], &states[0]);
         self.steady_times = states[0].times.keys().filter(is_steady).cloned().collect();
         self
     }
@@ -72,7 +72,7 @@ impl Shape {
         outputs: &[Output],
         reversed: &Recorded,
         judged: &Recorded,
-    ) -> Option<Shape> {
+    ) -> Option<OutputShape> {
         let mut found: BTreeSet<(usize, String)> = BTreeSet::new();
         // An output may need the row numbers of another, which it points at.
         loop {
@@ -91,7 +91,7 @@ impl Shape {
                             && values(number, column).is_subset(&values(*other, id))
                     })
                 };
-                let numbering = Numbering {
+                let numbering = RowNumbering {
                     view,
                     plain: &self.runs[0].application.outputs[number],
                     reversed: &reversed.application.outputs[number],
@@ -108,12 +108,12 @@ impl Shape {
             let view = shape.views[*number].as_mut().expect("it has row numbers");
             view.masks.insert(column.clone(), Mask::Numbers { kept: BTreeSet::new() });
         }
-        (!found.is_empty()).then(|| Shape { row_numbers: found, ..shape }.with_links(outputs))
+        (!found.is_empty()).then(|| OutputShape { row_numbers: found, ..shape }.with_links(outputs))
     }
 
     /// The shape in which only the elements count of the outputs that have other batches in the run
     /// with a backlog; `None` if no output has.
-    pub fn with_batches(&self, outputs: &[Output], backlog: &Recorded) -> Option<Shape> {
+    pub fn with_batches(&self, outputs: &[Output], backlog: &Recorded) -> Option<OutputShape> {
         let mut shape = self.clone();
         for (number, output) in outputs.iter().enumerate() {
             let runs = [&*self.runs[0], &self.runs[1], backlog].map(|run| final_rows(run, number));

@@ -6,12 +6,12 @@
 //! | `[]` | must have none | must have none, whatever became of its inputs |
 
 use super::columns::columns_of;
-use crate::rows::differences::{Differences, keyed};
+use crate::rows::differences::{RowDifferences, keyed};
 use aftermath_core::application::cells::is_beside;
 use aftermath_core::application::{Compare, Output, Row, View};
 
 /// How some rows differ from those that an output states; `None` if it states none.
-pub fn differences(output: &Output, rows: &[Row]) -> Option<Differences> {
+pub fn differences(output: &Output, rows: &[Row]) -> Option<RowDifferences> {
     let stated = output.rows.as_ref()?;
     let named = columns_of(stated.iter());
     let comparable = |mut row: Row| {
@@ -27,11 +27,11 @@ pub fn differences(output: &Output, rows: &[Row]) -> Option<Differences> {
     observed.retain(|row| !is_beside(row) || row.keys().any(|column| named.contains(column)));
     let observed: Vec<Row> = observed.into_iter().map(comparable).collect();
     let stated: Vec<Row> = stated.iter().map(|row| comparable(written.project(row))).collect();
-    Some(Differences::of(&view, &keyed(&view, &observed), &[&keyed(&view, &stated)]))
+    Some(RowDifferences::of(&view, &keyed(&view, &observed), &[&keyed(&view, &stated)]))
 }
 
 /// The differences of a run without faults, if they are not allowed. Only a fault may lose a row.
-pub fn without_faults(output: &Output, rows: &[Row]) -> Option<Differences> {
+pub fn without_faults(output: &Output, rows: &[Row]) -> Option<RowDifferences> {
     differences(output, rows).filter(|found| !found.lost.is_empty() || found.violations(output) > 0)
 }
 

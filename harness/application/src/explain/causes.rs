@@ -1,11 +1,11 @@
 //! Says what the differences of a run mean for its inputs, and what to write if they are intended.
 
-use crate::compare::comparison::{Compared, Comparison, Explained};
-use crate::compare::explanation::{Trial, Trials};
+use crate::compare::comparison::{ExplainedOutputs, OutputDiff, RunComparison};
+use crate::compare::explanation::{CandidateReference, CandidateReferences};
 use crate::compare::flows;
 use crate::plan::references::final_rows;
 use crate::rows::differences::differing_columns;
-use crate::rows::mentions::Mentions;
+use crate::rows::mentions::InputMentions;
 use crate::rows::wording;
 use aftermath_core::application::cells::BESIDE;
 use aftermath_core::application::lists::is_within;
@@ -16,19 +16,19 @@ use std::collections::{BTreeMap, BTreeSet};
 
 /// Completes the result for a group of outputs, which were compared with the `chosen` trial.
 pub fn explained(
-    comparison: &Comparison,
+    comparison: &RunComparison,
     group: &[usize],
-    outputs: Vec<Compared>,
-    trials: &Trials,
-    chosen: &Trial,
-) -> Explained {
+    outputs: Vec<OutputDiff>,
+    trials: &CandidateReferences,
+    chosen: &CandidateReference,
+) -> ExplainedOutputs {
     let doubt = flows::unfinished(comparison, &chosen.copies)
         .or_else(|| refusal_without_effect(comparison, group, trials, chosen));
-    let mut explained = Explained { doubt, ..Explained::default() };
-    let is_broken = |(number, compared): &(&usize, &Compared)| {
+    let mut explained = ExplainedOutputs { doubt, ..ExplainedOutputs::default() };
+    let is_broken = |(number, compared): &(&usize, &OutputDiff)| {
         compared.differences.violations(&comparison.outputs()[**number]) > 0
     };
-    let broken: Vec<(&usize, &Compared)> = group.iter().zip(&outputs).filter(is_broken).collect();
+    let broken: Vec<(&usize, &OutputDiff)> = group.iter().zip(&outputs).filter(is_broken).collect();
     if !broken.is_empty() && !comparison.is_pending {
         match Disagreement::find(comparison, group, trials) {
             Some(disagreement) => {
@@ -42,7 +42,7 @@ pub fn explained(
             explained.remedies.extend(remedy(&comparison.outputs()[*number], compared));
         }
     }
-    Explained { outputs, ..explained }
+    ExplainedOutputs { outputs, ..explained }
 }
 
 /// An input that has taken effect more often in some outputs than in others.
@@ -54,11 +54,16 @@ struct Disagreement<'a> {
 
 impl<'a> Disagreement<'a> {
     /// Finds one if each output has a trial that explains it alone.
-    fn find(comparison: &Comparison<'a>, group: &[usize], trials: &Trials) -> Option<Self> {
-        let mut explaining: Vec<(&Output, &Trial)> = Vec::new();
+    fn find(
+        comparison: &RunComparison<'a>,
+        group: &[usize],
+        trials: &CandidateReferences,
+    ) -> Option<Self> {
+        let mut explaining: Vec<(&Output, &CandidateReference)> = Vec::new();
         for (place, number) in group.iter().enumerate() {
             let output = &comparison.application.outputs[*number];
-            let fits = |trial: &&Trial| trial.differences[place].violations(output) == 0;
+            let fits =
+                |trial: &&CandidateReference| trial.differences[place].violations(output) == 0;
             let fitting = trials.list.iter().filter(fits);
             let nearest = fitting.clone().min_by_key(|trial| trial.differences[place].count())?;
             if fitting.count() < trials.list.len() {
@@ -99,10 +104,10 @@ impl<'a> Disagreement<'a> {
 
 /// "orders-3 is in charges, but has no row in orders".
 fn missing_beside_others(
-    comparison: &Comparison,
-    broken: &[(&usize, &Compared)],
+    comparison: &RunComparison,
+    broken: &[(&usize, &OutputDiff)],
 ) -> Option<String> {
-    let mentions = Mentions::of(comparison.application);
+    let mentions = InputMentions::of(comparison.application);
     let outputs = comparison.outputs();
     let mentioned: Vec<BTreeSet<usize>> = (0..outputs.len())
         .map(|number| mentions.in_rows(final_rows(comparison.run, number)))
@@ -122,7 +127,7 @@ fn missing_beside_others(
     None
 }
 
-fn lasting_refusal(comparison: &Comparison) -> Option<String> {
+fn lasting_refusal(comparison: &RunComparison) -> Option<String> {
     let mut messages = comparison.application.messages.iter().zip(&comparison.run.application.sent);
     let (message, sent) = messages.find(|(_, sent)| sent.stays_refused)?;
     Some(format!("{} was still refused long after the fault ({})", message.id, error_of(sent)))
@@ -135,10 +140,10 @@ fn error_of(sent: &Sent) -> &str {
 /// Says so if an input that is normally accepted was refused, and has left no rows. Its client knows
 /// that, so nothing is lost, but the application may refuse it for good.
 fn refusal_without_effect(
-    comparison: &Comparison,
+    comparison: &RunComparison,
     group: &[usize],
-    trials: &Trials,
-    chosen: &Trial,
+    trials: &CandidateReferences,
+    chosen: &CandidateReference,
 ) -> Option<String> {
     if comparison.violations(group, &trials.list[0].differences) == 0 {
         return None;
@@ -161,7 +166,7 @@ fn refusal_without_effect(
 }
 
 /// The line that accepts a missing generated value, a broken link or a leftover row.
-fn remedy(output: &Output, compared: &Compared) -> Option<String> {
+fn remedy(output: &Output, compared: &OutputDiff) -> Option<String> {
     let found = &compared.differences;
     let name = &output.name;
     let view = &compared.view;

@@ -1,7 +1,7 @@
 //! Counts what the inputs of an application cost without faults.
 
 use super::latency;
-use crate::expect::expectation::Expectation;
+use crate::expect::expectation::ExpectedOutputs;
 use aftermath_core::application::{Application, Message, Source};
 use aftermath_core::cluster::ClusterSpec;
 use aftermath_core::computing::Sample;
@@ -15,7 +15,7 @@ use std::collections::BTreeSet;
 const TRAILING_NS: Nanos = 50 * MILLISECOND;
 
 /// The cost from the first input to the last row before the probe; `None` if it cannot be counted.
-pub fn of_inputs(spec: &ClusterSpec, expectation: &Expectation) -> Option<Cost> {
+pub fn of_inputs(spec: &ClusterSpec, expectation: &ExpectedOutputs) -> Option<Cost> {
     let plain = &expectation.plain;
     let inputs = plain.history.iter().filter(|input| input.invoked_ns < plain.load_end_ns);
     let last_input_ns = inputs.clone().map(|input| input.completed_ns).max()?;

@@ -1,6 +1,6 @@
 //! Measures how long an input takes to show in the outputs, without faults.
 
-use crate::rows::mentions::Mentions;
+use crate::rows::mentions::InputMentions;
 use aftermath_core::application::Application;
 use aftermath_core::workload::Recorded;
 use aftermath_systems::protocol::Nanos;
@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 /// The 99th percentile of the time from an input until each output that ever names it has done so;
 /// `None` if no row names an input. The probe does not count.
 pub fn p99_ns(application: &Application, plain: &Recorded) -> Option<Nanos> {
-    let mentions = Mentions::of(application);
+    let mentions = InputMentions::of(application);
     let mut shown_ns: BTreeMap<usize, Nanos> = BTreeMap::new();
     for log in &plain.application.outputs {
         let mut first_ns = BTreeMap::new();

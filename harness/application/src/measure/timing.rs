@@ -16,7 +16,7 @@ use aftermath_systems::protocol::Nanos;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// One output in a run and in the plain reference run.
-pub struct Timing<'a> {
+pub struct OutputTiming<'a> {
     pub view: &'a View,
     /// The index of the output.
     pub number: usize,
@@ -30,7 +30,7 @@ pub struct Timing<'a> {
 
 /// The times of one output for one fault.
 #[derive(Clone, Copy, Default)]
-pub struct Times {
+pub struct OutputTimes {
     pub downtime: Time,
     pub recovery: Time,
 }
@@ -41,9 +41,9 @@ struct Arrival {
     row: Row,
 }
 
-impl Timing<'_> {
+impl OutputTiming<'_> {
     /// The times for each of these faults, which are in the order of their starts.
-    pub fn measure(&self, faults: &[Fault]) -> Vec<Times> {
+    pub fn measure(&self, faults: &[Fault]) -> Vec<OutputTimes> {
         let spans: Vec<FaultSpan> = faults.iter().map(span).collect();
         let (expected, account) = self.account();
         let disruptions = account.disruptions(&spans);
@@ -53,7 +53,7 @@ impl Timing<'_> {
         for (fault, disruption) in faults.iter().zip(disruptions) {
             // The inputs wait for an overlap, so their rows are late although nothing is down.
             if fault.kind == OVERLAP {
-                times.push(Times::default());
+                times.push(OutputTimes::default());
                 continue;
             }
             // That no row was late says nothing if none was due.
@@ -62,9 +62,12 @@ impl Timing<'_> {
             let downtime = or_zero(disruption.downtime);
             let recovery = or_zero(disruption.recovery_time);
             times.push(if ends_in_loss && downtime.at_least_ns() > Some(0) {
-                Times { downtime: as_lower_bound(downtime), recovery: as_lower_bound(recovery) }
+                OutputTimes {
+                    downtime: as_lower_bound(downtime),
+                    recovery: as_lower_bound(recovery),
+                }
             } else {
-                Times { downtime, recovery }
+                OutputTimes { downtime, recovery }
             });
         }
         times

@@ -30,7 +30,7 @@ const PAUSE_NS: Nanos = 67 * SECOND;
 
 /// A reference run, by how it differs from the scenario. None has a fault.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub enum Variation {
+pub enum ReferenceVariation {
     /// The scenario as it is written.
     Plain,
     /// Another seed, later and slower inputs, and sequences that have jumped ahead. What differs from
@@ -86,7 +86,7 @@ pub fn reference(
     run: &WorkloadPlan,
     spec: &ClusterSpec,
     application: &Application,
-    variation: &Variation,
+    variation: &ReferenceVariation,
 ) -> WorkloadPlan {
     let mut plan =
         WorkloadPlan { seed: 0, faults: Vec::new(), follows_steps: false, ..run.clone() };
@@ -98,31 +98,31 @@ pub fn reference(
     let own = plan.application.as_mut().expect("the plan is complete");
     own.is_reference = true;
     match variation {
-        Variation::Plain => {
+        ReferenceVariation::Plain => {
             // Its points give the cost of an input, and its times say when rows are due.
             plan.follows_steps = spec.deterministic;
             own.is_timed = true;
         }
-        Variation::Spaced(gap_ns) => {
+        ReferenceVariation::Spaced(gap_ns) => {
             own.is_timed = true;
             for (place, send) in (0..).zip(&mut own.sends) {
                 send.due_ns += place * gap_ns;
             }
         }
-        Variation::Discovery => own.is_discovery = true,
-        Variation::Shifted => {
+        ReferenceVariation::Discovery => own.is_discovery = true,
+        ReferenceVariation::Shifted => {
             plan.seed = 1;
             own.skips_sequences = true;
             delay(&mut own.sends, if spec.deterministic { PAUSE_NS } else { SHIFT_NS });
         }
-        Variation::Reversed => reverse(own, application),
-        Variation::Backlog => {
+        ReferenceVariation::Reversed => reverse(own, application),
+        ReferenceVariation::Backlog => {
             for send in &mut own.sends {
                 send.due_ns = 0;
             }
         }
-        Variation::Copies(copies) => set_copies(own, copies),
-        Variation::Late(copies, late) => {
+        ReferenceVariation::Copies(copies) => set_copies(own, copies),
+        ReferenceVariation::Late(copies, late) => {
             set_copies(own, copies);
             let load = application.load().len();
             for (place, send) in own.sends.iter_mut().chain(&mut own.probe).enumerate() {
@@ -135,7 +135,7 @@ pub fn reference(
                 }
             }
         }
-        Variation::Requeued(copies, message) => {
+        ReferenceVariation::Requeued(copies, message) => {
             // The later requests of its flow stay behind it, and the last flow stays last.
             let load = &mut own.sends[..application.load().len()];
             for moved in *message..load.len() {
@@ -145,14 +145,14 @@ pub fn reference(
             }
             set_copies(own, copies);
         }
-        Variation::Serial(copies, order) => {
+        ReferenceVariation::Serial(copies, order) => {
             for (send, message) in own.sends.iter_mut().chain(&mut own.probe).zip(order) {
                 send.message = *message;
             }
             set_copies(own, copies);
         }
-        Variation::Longer(length_ns) => own.min_length_ns = *length_ns,
-        Variation::TwoLogins => own.logs_in_twice = true,
+        ReferenceVariation::Longer(length_ns) => own.min_length_ns = *length_ns,
+        ReferenceVariation::TwoLogins => own.logs_in_twice = true,
     }
     plan
 }

@@ -11,15 +11,15 @@
 //! sum: 30           sum: 60        sum: 70       wrong
 //! ```
 
-use super::state::{Keyed, Slot};
+use super::state::{RowSlot, RowsByKey};
 use aftermath_core::application::cells::is_beside;
 use aftermath_core::application::masks::ANY;
 use aftermath_core::application::{Compare, Output, Row, View};
 use aftermath_record::record::Counts;
 use std::collections::BTreeSet;
 
-pub fn keyed(view: &View, rows: &[Row]) -> Keyed {
-    let mut keyed = Keyed::new();
+pub fn keyed(view: &View, rows: &[Row]) -> RowsByKey {
+    let mut keyed = RowsByKey::new();
     for row in view.reduce(rows) {
         keyed.entry(view.key_of(&row)).or_default().push(row);
     }
@@ -51,7 +51,7 @@ impl WrongRow {
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct BrokenLink {
     /// The place of the value that is blamed.
-    pub slot: Slot,
+    pub slot: RowSlot,
     /// Whether it is a time or a size that is off, and no id.
     pub is_measure: bool,
     pub text: String,
@@ -59,7 +59,7 @@ pub struct BrokenLink {
 
 /// A row that comes too early, or is in the wrong file.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Misplaced {
+pub struct MisplacedRow {
     pub text: String,
     /// What to write if its place does not matter.
     pub remedy: String,
@@ -67,7 +67,7 @@ pub struct Misplaced {
 
 /// The keys that differ. A key is listed once for each row that it lacks or has too many.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub struct Differences {
+pub struct RowDifferences {
     pub lost: Vec<Row>,
     pub duplicates: Vec<Row>,
     pub wrong: Vec<WrongRow>,
@@ -76,17 +76,17 @@ pub struct Differences {
     /// The rows whose generated values are not linked as they should be. They count as wrong.
     pub links: Vec<BrokenLink>,
     /// The first row that is right, but in the wrong place. It counts as wrong.
-    pub misplaced: Option<Misplaced>,
+    pub misplaced: Option<MisplacedRow>,
     /// The rows that the output has.
     pub delivered: u64,
 }
 
-impl Differences {
+impl RowDifferences {
     /// Compares an output with its right results, of which there is at least one.
-    pub fn of(view: &View, observed: &Keyed, right: &[&Keyed]) -> Differences {
+    pub fn of(view: &View, observed: &RowsByKey, right: &[&RowsByKey]) -> RowDifferences {
         let keys: BTreeSet<&Row> =
-            right.iter().copied().chain([observed]).flat_map(Keyed::keys).collect();
-        let mut found = Differences { delivered: size(observed), ..Differences::default() };
+            right.iter().copied().chain([observed]).flat_map(RowsByKey::keys).collect();
+        let mut found = RowDifferences { delivered: size(observed), ..RowDifferences::default() };
         for key in keys {
             let rows = observed.get(key).map_or(&[][..], Vec::as_slice);
             let counts = right.iter().map(|result| result.get(key).map_or(0, Vec::len));
@@ -121,7 +121,7 @@ impl Differences {
             rest.retain(|column, _| !view.masks.contains_key(column));
             rest
         };
-        let mut lost: Keyed = Keyed::new();
+        let mut lost: RowsByKey = RowsByKey::new();
         for row in self.lost.iter().filter(|row| view.is_keyless(row) && !view.masks.is_empty()) {
             lost.entry(unmasked(row)).or_default().push(row.clone());
         }
@@ -140,7 +140,7 @@ impl Differences {
 
     /// In a multiset, a row whose value depends on a doubtful input has another key in each right
     /// result, so none of those keys is owed. The output must still have one of them.
-    fn add_rows_lost_in_every_version(&mut self, observed: &Keyed, right: &[&Keyed]) {
+    fn add_rows_lost_in_every_version(&mut self, observed: &RowsByKey, right: &[&RowsByKey]) {
         let Some(smallest) = right.iter().min_by_key(|result| size(result)) else { return };
         let accounted =
             (self.delivered + self.lost.len() as u64).saturating_sub(self.duplicates.len() as u64);
@@ -173,9 +173,9 @@ impl Differences {
 
     /// The part that stands if work is pending. A row that is missing or has another value may still
     /// become right.
-    pub fn while_pending(&self) -> Differences {
+    pub fn while_pending(&self) -> RowDifferences {
         let duplicates = self.duplicates.clone();
-        Differences { duplicates, delivered: self.delivered, ..Differences::default() }
+        RowDifferences { duplicates, delivered: self.delivered, ..RowDifferences::default() }
     }
 
     pub fn counts(&self) -> Counts {
@@ -202,6 +202,6 @@ pub fn differing_columns<'a>(one: &'a Row, other: &'a Row) -> BTreeSet<&'a Strin
 }
 
 /// The number of rows, without the fields beside a list.
-pub fn size(rows: &Keyed) -> u64 {
+pub fn size(rows: &RowsByKey) -> u64 {
     rows.iter().filter(|(key, _)| !is_beside(key)).map(|(_, copies)| copies.len() as u64).sum()
 }

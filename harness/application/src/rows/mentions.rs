@@ -4,11 +4,11 @@ use aftermath_core::application::{Application, Row};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The index of each message, by its id.
-pub struct Mentions<'a>(BTreeMap<&'a str, usize>);
+pub struct InputMentions<'a>(BTreeMap<&'a str, usize>);
 
-impl<'a> Mentions<'a> {
-    pub fn of(application: &'a Application) -> Mentions<'a> {
-        Mentions(application.messages.iter().map(|message| &*message.id).zip(0..).collect())
+impl<'a> InputMentions<'a> {
+    pub fn of(application: &'a Application) -> InputMentions<'a> {
+        InputMentions(application.messages.iter().map(|message| &*message.id).zip(0..).collect())
     }
 
     /// The messages whose ids are words of these rows.

@@ -8,33 +8,33 @@ use std::collections::BTreeMap;
 use std::rc::Rc;
 
 /// The rows of an output that count, by their keys.
-pub type Keyed = BTreeMap<Row, Vec<Row>>;
+pub type RowsByKey = BTreeMap<Row, Vec<Row>>;
 
 /// A place of generated values: a column of an output, and a position within its cells.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub struct Slot {
+pub struct RowSlot {
     /// The index of the output.
     pub output: usize,
     pub column: String,
     pub nth: usize,
 }
 
-pub struct State {
+pub struct OutputState {
     /// The rows of each output. One that cannot be compared has none.
-    pub rows: Vec<Keyed>,
+    pub rows: Vec<RowsByKey>,
     /// The values of each slot, each with the row that has it.
-    pub values: BTreeMap<Slot, Vec<(String, Rc<Row>)>>,
+    pub values: BTreeMap<RowSlot, Vec<(String, Rc<Row>)>>,
     /// The same for the generated times, in seconds.
-    pub times: BTreeMap<Slot, Vec<(i64, Rc<Row>)>>,
+    pub times: BTreeMap<RowSlot, Vec<(i64, Rc<Row>)>>,
     /// The same for the generated cells that are nothing but a number.
-    pub numbers: BTreeMap<Slot, Vec<(f64, Rc<Row>)>>,
+    pub numbers: BTreeMap<RowSlot, Vec<(f64, Rc<Row>)>>,
     pub length_ns: u64,
 }
 
-impl State {
-    pub fn of(views: &[Result<View, String>], run: &Recorded) -> State {
-        let mut state = State {
-            rows: vec![Keyed::new(); views.len()],
+impl OutputState {
+    pub fn of(views: &[Result<View, String>], run: &Recorded) -> OutputState {
+        let mut state = OutputState {
+            rows: vec![RowsByKey::new(); views.len()],
             values: BTreeMap::new(),
             times: BTreeMap::new(),
             numbers: BTreeMap::new(),
@@ -45,12 +45,12 @@ impl State {
             for row in view.unfold(final_rows(run, output)) {
                 let shown = Rc::new(view.project(&row));
                 for Generated { column, nth, value } in view.generated(&row) {
-                    let values = state.values.entry(Slot { output, column, nth }).or_default();
+                    let values = state.values.entry(RowSlot { output, column, nth }).or_default();
                     values.push((value, Rc::clone(&shown)));
                 }
                 for (column, mask) in &view.masks {
                     let Some(cell) = row.get(column) else { continue };
-                    let slot = |nth| Slot { output, column: column.clone(), nth };
+                    let slot = |nth| RowSlot { output, column: column.clone(), nth };
                     for (nth, seconds) in mask.apply(cell).times.into_iter().enumerate() {
                         state
                             .times
@@ -73,7 +73,7 @@ impl State {
         state
     }
 
-    pub fn values_in(&self, slot: &Slot) -> &[(String, Rc<Row>)] {
+    pub fn values_in(&self, slot: &RowSlot) -> &[(String, Rc<Row>)] {
         self.values.get(slot).map_or(&[], Vec::as_slice)
     }
 }

@@ -9,11 +9,11 @@
 //! | the same | the same, apart from positions and logs | they are filtered out or overwritten |
 //! | the same | different | their loss could not be seen: inconclusive |
 
-use crate::compare::comparison::Comparison;
+use crate::compare::comparison::RunComparison;
 use crate::expect::stores;
-use crate::plan::Variation;
+use crate::plan::ReferenceVariation;
 use crate::plan::references::final_rows;
-use crate::rows::mentions::Mentions;
+use crate::rows::mentions::InputMentions;
 use aftermath_core::application::{Application, Compare, Row, Store, View, cells, counted};
 use aftermath_core::workload::Recorded;
 use aftermath_record::words::{list, plural};
@@ -45,7 +45,7 @@ enum Control {
 }
 
 /// Why no run can hold, if the outputs would not show the loss of some input.
-pub fn blind_spot(comparison: &Comparison, is_deterministic: bool) -> Option<String> {
+pub fn blind_spot(comparison: &RunComparison, is_deterministic: bool) -> Option<String> {
     let views: Result<Vec<&View>, _> =
         comparison.expectation.shape.views.iter().map(Result::as_ref).collect();
     let check = Check { comparison, views: views.ok()? };
@@ -56,7 +56,7 @@ pub fn blind_spot(comparison: &Comparison, is_deterministic: bool) -> Option<Str
     // The rows of a slow application come after later inputs, which they would be taken for.
     if let Some(gap_ns) = check.gap_for_slow_rows(is_deterministic)
         && traces.iter().any(|trace| *trace != Trace::Lasting)
-        && let Ok(spaced) = (comparison.references)(&Variation::Spaced(gap_ns))
+        && let Ok(spaced) = (comparison.references)(&ReferenceVariation::Spaced(gap_ns))
     {
         traces = check.traces(&spaced);
     }
@@ -88,7 +88,7 @@ fn last_of_each_request(application: &Application, messages: &[usize]) -> Vec<us
 }
 
 struct Check<'a> {
-    comparison: &'a Comparison<'a>,
+    comparison: &'a RunComparison<'a>,
     views: Vec<&'a View>,
 }
 
@@ -124,7 +124,7 @@ impl Check<'_> {
     /// and make up a whole column.
     fn named_in(&self, rows: &[Row]) -> BTreeSet<usize> {
         let application = self.comparison.application;
-        let mut named = Mentions::of(application).in_rows(rows);
+        let mut named = InputMentions::of(application).in_rows(rows);
         let columns = values_by_column(rows);
         for input in 0..application.inputs.len() {
             let own =
@@ -148,7 +148,7 @@ impl Check<'_> {
     /// The further time between two inputs with which the rows of each come before the next; `None`
     /// if they do so already, or if that would take too long.
     fn gap_for_slow_rows(&self, is_deterministic: bool) -> Option<Nanos> {
-        let Comparison { application, expectation, .. } = self.comparison;
+        let RunComparison { application, expectation, .. } = self.comparison;
         let load = application.load();
         let shortest_ns = load.windows(2).map(|pair| pair[1].due_ns - pair[0].due_ns).min()?;
         let plain = &expectation.plain;
@@ -165,7 +165,7 @@ impl Check<'_> {
 
     /// Makes the run without these messages. If it fails, other inputs depend on them.
     fn control(&self, messages: &[usize]) -> Control {
-        let Comparison { application, expectation, .. } = self.comparison;
+        let RunComparison { application, expectation, .. } = self.comparison;
         let Some(first) = messages.first() else { return Control::Harmless };
         let mut copies = vec![1; application.messages.len()];
         messages.iter().for_each(|message| copies[*message] = 0);

@@ -1,7 +1,7 @@
 //! Collects the evidence that a run of an application needs in order to be held.
 
 use crate::compare::flows::never_accepted;
-use crate::expect::expectation::Expectation;
+use crate::expect::expectation::ExpectedOutputs;
 use crate::rows::wording;
 use aftermath_core::application::{OutputLog, RefusedKey};
 use aftermath_core::cluster::ClusterSpec;
@@ -12,13 +12,13 @@ use aftermath_record::words::{list, time};
 use aftermath_systems::protocol::Nanos;
 
 /// The work that the servers hold at the end of a run, as phrases that begin with a count.
-pub fn held_work(run: &Recorded, expectation: &Expectation) -> Vec<(u64, String)> {
+pub fn held_work(run: &Recorded, expectation: &ExpectedOutputs) -> Vec<(u64, String)> {
     let work = run.application.holdings.beyond(&expectation.normal_holdings);
     work.into_iter().map(|(what, count)| (count, wording::held(count, &what))).collect()
 }
 
 /// Whether rows may still have been on their way when the run ended.
-pub fn is_pending(run: &Recorded, expectation: &Expectation) -> bool {
+pub fn is_pending(run: &Recorded, expectation: &ExpectedOutputs) -> bool {
     !held_work(run, expectation).is_empty()
         || run.application.quiet_for_ns.is_none()
         || !run.not_ready.is_empty()
@@ -26,7 +26,7 @@ pub fn is_pending(run: &Recorded, expectation: &Expectation) -> bool {
 }
 
 /// The evidence of a run that has a result, before its outputs are compared.
-pub fn collect(spec: &ClusterSpec, run: &Recorded, expectation: &Expectation) -> Evidence {
+pub fn collect(spec: &ClusterSpec, run: &Recorded, expectation: &ExpectedOutputs) -> Evidence {
     let observation = &run.application;
     let held: Vec<String> = held_work(run, expectation).into_iter().map(|(_, what)| what).collect();
     let after_healing = after_healing(spec, run, &expectation.plain);

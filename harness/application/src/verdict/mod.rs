@@ -18,12 +18,12 @@ mod output;
 mod overlaps;
 mod procedure;
 
-use crate::compare::comparison::Comparison;
-use crate::expect::expectation::Expectation;
+use crate::compare::comparison::RunComparison;
+use crate::expect::expectation::ExpectedOutputs;
 use crate::expect::stores;
 use crate::explain::{causes, diagram};
 use crate::measure::cost;
-use crate::plan::references::References;
+use crate::plan::references::ReferenceRuns;
 use aftermath_core::application::{Application, Sent};
 use aftermath_core::claims::Claims;
 use aftermath_core::cluster::ClusterSpec;
@@ -37,7 +37,7 @@ use aftermath_record::history::{Availability, History, kind};
 use aftermath_record::record::{Claimed, Counts, Fault, Guarantee, Record, Time};
 use aftermath_record::words;
 use blind_spots::blind_spot;
-use output::Judged;
+use output::OutputVerdict;
 use std::collections::BTreeMap;
 
 /// A run of an application, with its reference runs.
@@ -46,8 +46,8 @@ pub struct ApplicationRun<'a> {
     pub spec: &'a ClusterSpec,
     pub application: &'a Application,
     /// What the main reference runs have shown, or why they have no result.
-    pub expectation: &'a Result<Expectation, String>,
-    pub references: References<'a>,
+    pub expectation: &'a Result<ExpectedOutputs, String>,
+    pub references: ReferenceRuns<'a>,
 }
 
 /// Judges a run and writes its record.
@@ -67,7 +67,7 @@ pub fn record(judged: &ApplicationRun, id: RunId) -> Record {
             let references = judged.references;
             let has_same_clock =
                 spec.deterministic && faults.iter().all(|fault| !fault.kind.starts_with("clock"));
-            let comparison = Comparison {
+            let comparison = RunComparison {
                 application,
                 run: recorded,
                 expectation,
@@ -152,7 +152,7 @@ pub fn record(judged: &ApplicationRun, id: RunId) -> Record {
 /// The run and its expectation, or why one of them has no result.
 fn observed_run<'a>(
     judged: &ApplicationRun<'a>,
-) -> Result<(&'a Recorded, &'a Expectation), String> {
+) -> Result<(&'a Recorded, &'a ExpectedOutputs), String> {
     let expectation = judged.expectation.as_ref().map_err(String::clone)?;
     match judged.run.result {
         Ok(Recorded { impossible: Some(why), .. }) => Err(why.clone()),
@@ -175,10 +175,10 @@ fn inputs(application: &Application, sent: &[Sent]) -> section::Application {
 /// Judges each output, and enters the causes and remedies into the record. Also returns the reasons
 /// why the run cannot hold.
 fn judge_outputs(
-    comparison: &Comparison,
+    comparison: &RunComparison,
     faults: &[Fault],
     section: &mut section::Application,
-) -> (Vec<Judged>, Vec<String>) {
+) -> (Vec<OutputVerdict>, Vec<String>) {
     let outputs = comparison.outputs();
     let judge = |number, compared| (number, output::judge(comparison, number, compared, faults));
     let mut results = BTreeMap::new();
@@ -217,7 +217,7 @@ fn judge_outputs(
             }
         }
     }
-    let judged: Vec<Judged> = results.into_values().collect();
+    let judged: Vec<OutputVerdict> = results.into_values().collect();
     let of_outputs = judged.iter().filter_map(|output| output.doubt.clone());
     let doubts = words::distinct(of_outputs.chain(doubts));
     (judged, doubts)
@@ -227,7 +227,7 @@ fn judge_outputs(
 fn add_outputs(
     history: &mut History,
     section: &mut section::Application,
-    outputs: Vec<Judged>,
+    outputs: Vec<OutputVerdict>,
     faults: usize,
 ) {
     let mut downtimes = Vec::new();
@@ -235,7 +235,7 @@ fn add_outputs(
         let times: Vec<Time> = outputs.iter().map(|output| output.times[fault].downtime).collect();
         downtimes.push(longest(&times));
     }
-    for Judged { result, anomalies, .. } in outputs {
+    for OutputVerdict { result, anomalies, .. } in outputs {
         history.checked.push(format!("{} {}", result.name, words::guarantee(&result.claimed)));
         history.anomalies.extend(anomalies);
         section.outputs.push(result);

@@ -1,12 +1,12 @@
 //! Judges one output of a run: its counts, its anomalies and its times.
 
-use crate::compare::comparison::{Compared, Comparison};
+use crate::compare::comparison::{OutputDiff, RunComparison};
 use crate::expect::discovery::definition;
 use crate::expect::expectation::omission;
 use crate::expect::stated;
-use crate::measure::timing::{Times, Timing, as_lower_bound};
+use crate::measure::timing::{OutputTimes, OutputTiming, as_lower_bound};
 use crate::plan::references::final_rows;
-use crate::rows::differences::Differences;
+use crate::rows::differences::RowDifferences;
 use crate::rows::wording;
 use aftermath_core::application::cells::BESIDE;
 use aftermath_core::application::{self, Row, View};
@@ -21,19 +21,19 @@ use std::collections::BTreeSet;
 const NAMED_MAX: usize = 5;
 
 /// What a run showed at one output.
-pub struct Judged {
+pub struct OutputVerdict {
     pub result: Output,
     pub anomalies: Vec<Anomaly>,
     /// For each fault of the run.
-    pub times: Vec<Times>,
+    pub times: Vec<OutputTimes>,
     /// Why the output has no verdict, or none on some of its rows.
     pub doubt: Option<String>,
 }
 
-impl Judged {
+impl OutputVerdict {
     /// The result of an output whose rows were not compared.
-    fn empty(output: &application::Output, faults: &[Fault]) -> Judged {
-        Judged {
+    fn empty(output: &application::Output, faults: &[Fault]) -> OutputVerdict {
+        OutputVerdict {
             result: Output {
                 name: output.name.clone(),
                 claimed: output.claims.guarantee(),
@@ -48,7 +48,7 @@ impl Judged {
                 definition: if output.is_discovered { definition(output) } else { Vec::new() },
             },
             anomalies: Vec::new(),
-            times: vec![Times::default(); faults.len()],
+            times: vec![OutputTimes::default(); faults.len()],
             doubt: None,
         }
     }
@@ -57,10 +57,10 @@ impl Judged {
 /// The result of an output that lacks its stated rows in the plain reference run; `None` if it has
 /// them. No fault is to blame then, and the judged run has nothing to be compared with.
 pub fn wrong_without_faults(
-    comparison: &Comparison,
+    comparison: &RunComparison,
     number: usize,
     faults: &[Fault],
-) -> Option<Judged> {
+) -> Option<OutputVerdict> {
     let output = &comparison.outputs()[number];
     let plain = &comparison.expectation.plain.application;
     if plain.quiet_for_ns.is_none() || omission(output, &plain.outputs[number]).is_some() {
@@ -68,27 +68,27 @@ pub fn wrong_without_faults(
     }
     let found = stated::without_faults(output, &plain.outputs[number].rows)?;
     let claimed = Guarantee { gap: false, ..output.claims.guarantee() };
-    Some(Judged {
+    Some(OutputVerdict {
         anomalies: anomalies(&output.name, &found, &claimed),
-        ..Judged::empty(output, faults)
+        ..OutputVerdict::empty(output, faults)
     })
 }
 
 /// `compared` is the result of the output with this index, or why it has none.
 pub fn judge(
-    comparison: &Comparison,
+    comparison: &RunComparison,
     number: usize,
-    compared: Result<Compared, String>,
+    compared: Result<OutputDiff, String>,
     faults: &[Fault],
-) -> Judged {
-    let Comparison { run, expectation, is_pending, .. } = *comparison;
+) -> OutputVerdict {
+    let RunComparison { run, expectation, is_pending, .. } = *comparison;
     let output = &comparison.outputs()[number];
     let plain = &*expectation.plain;
     let claimed = output.claims.guarantee();
-    let mut judged = Judged::empty(output, faults);
-    let Compared { view, mut differences, from_resends, doubt } = match compared {
+    let mut judged = OutputVerdict::empty(output, faults);
+    let OutputDiff { view, mut differences, from_resends, doubt } = match compared {
         Ok(compared) => compared,
-        Err(why) => return Judged { doubt: Some(why), ..judged },
+        Err(why) => return OutputVerdict { doubt: Some(why), ..judged },
     };
     let mut counts = differences.counts();
     if is_pending {
@@ -103,7 +103,7 @@ pub fn judge(
     }
     let most_rows = final_rows(run, number).len().max(final_rows(plain, number).len());
     let period_ns = output.period_with(most_rows);
-    let timing = Timing { view: &view, number, period_ns, run, plain, is_pending };
+    let timing = OutputTiming { view: &view, number, period_ns, run, plain, is_pending };
     if !output.must_be_empty() {
         judged.times = timing.measure(faults);
     }
@@ -134,7 +134,7 @@ pub fn judge(
 }
 
 /// Why an output of a run cannot be compared, if it cannot.
-pub fn obstacle(comparison: &Comparison, number: usize) -> Option<String> {
+pub fn obstacle(comparison: &RunComparison, number: usize) -> Option<String> {
     let name = &comparison.outputs()[number].name;
     let log = &comparison.run.application.outputs[number];
     if let Err(why) = &comparison.expectation.shape.views[number] {
@@ -158,7 +158,7 @@ pub fn observed(counts: &Counts, claimed: &Guarantee) -> Guarantee {
     }
 }
 
-fn anomalies(name: &str, found: &Differences, claimed: &Guarantee) -> Vec<Anomaly> {
+fn anomalies(name: &str, found: &RowDifferences, claimed: &Guarantee) -> Vec<Anomaly> {
     let of_keys = |kind, keys: &[Row]| anomaly(name, kind, keys.iter().map(wording::row).collect());
     let links = found.links.iter().map(|link| link.text.clone());
     let wrong = found

@@ -5,9 +5,9 @@
 //! finishes each input before the next is due. A worker that lags behind may have been held up in an
 //! earlier input, so there a difference that depends on the order is still [excused](crate::compare::excuses).
 
-use crate::compare::comparison::{Comparison, Explained};
+use crate::compare::comparison::{ExplainedOutputs, RunComparison};
 use crate::plan::references::final_rows;
-use crate::rows::differences::Misplaced;
+use crate::rows::differences::MisplacedRow;
 use aftermath_core::application::{Application, Overlapped, Row};
 use aftermath_core::check::Operation;
 use aftermath_core::points::Action;
@@ -25,7 +25,7 @@ const NO_COMMON_ROW: &str = "the outputs show no row that both overlapping input
 ///
 /// # Errors
 /// Returns why a reference run has no result, unless another order explains the run.
-pub fn explain(comparison: &Comparison, group: &[usize]) -> Result<Explained, String> {
+pub fn explain(comparison: &RunComparison, group: &[usize]) -> Result<ExplainedOutputs, String> {
     let pairs = &comparison.run.application.overlaps;
     let Some(first) = pairs.first() else { return comparison.explain(group) };
     // An order that the inputs were accepted in is the user's to demand.
@@ -41,7 +41,7 @@ pub fn explain(comparison: &Comparison, group: &[usize]) -> Result<Explained, St
     let mut results = Vec::new();
     for order in serial_orders(comparison.application, pairs, may_swap) {
         let order = if order.is_sorted() { &[][..] } else { &order };
-        let serial = Comparison { order, has_known_order, ..*comparison };
+        let serial = RunComparison { order, has_known_order, ..*comparison };
         match serial.explain(group).and_then(|explained| with_answers(&serial, group, explained)) {
             Ok(explained)
                 if comparison.is_right(group, &explained) && explained.doubt.is_none() =>
@@ -51,7 +51,7 @@ pub fn explain(comparison: &Comparison, group: &[usize]) -> Result<Explained, St
             result => results.push(result),
         }
     }
-    let results: Vec<Explained> = results.into_iter().collect::<Result<_, _>>()?;
+    let results: Vec<ExplainedOutputs> = results.into_iter().collect::<Result<_, _>>()?;
     let fits_some_order = |(place, number): (usize, &usize)| {
         let output = &comparison.outputs()[*number];
         results.iter().any(|result| result.outputs[place].differences.violations(output) == 0)
@@ -81,10 +81,10 @@ pub fn explain(comparison: &Comparison, group: &[usize]) -> Result<Explained, St
 /// Adds a violation to right rows if both inputs of a pair were accepted, and this order rejects one.
 /// Two guests who are both told that a seat is theirs leave the same row as one who is.
 fn with_answers(
-    serial: &Comparison,
+    serial: &RunComparison,
     group: &[usize],
-    mut explained: Explained,
-) -> Result<Explained, String> {
+    mut explained: ExplainedOutputs,
+) -> Result<ExplainedOutputs, String> {
     let owes_rows = |number: &usize| !serial.outputs()[*number].claims.guarantee().gap;
     let Some(place) = group.iter().position(owes_rows) else { return Ok(explained) };
     if !serial.is_right(group, &explained) {
@@ -109,7 +109,8 @@ fn with_answers(
             let text = format!("{held} and {rival} were both accepted, and only one took effect");
             if serial.has_known_order {
                 let remedy = String::new();
-                explained.outputs[place].differences.misplaced = Some(Misplaced { text, remedy });
+                explained.outputs[place].differences.misplaced =
+                    Some(MisplacedRow { text, remedy });
             } else {
                 explained.doubt = Some(format!("{text}, but other inputs may have come between"));
             }
@@ -147,7 +148,7 @@ fn serial_orders(
 
 /// The attempts of a run to send a message.
 fn attempts<'r>(
-    comparison: &Comparison<'r>,
+    comparison: &RunComparison<'r>,
     run: &'r Recorded,
     message: usize,
 ) -> impl Iterator<Item = &'r Operation> {
@@ -156,12 +157,12 @@ fn attempts<'r>(
 }
 
 /// When the plain run sent a message; `None` if there is no such message.
-fn sent_ns(comparison: &Comparison, message: usize) -> Option<Nanos> {
+fn sent_ns(comparison: &RunComparison, message: usize) -> Option<Nanos> {
     attempts(comparison, &comparison.expectation.plain, message).next().map(|it| it.invoked_ns)
 }
 
 /// The rows of an output that the plain run showed after one message, and before the next.
-fn rows_after<'c>(comparison: &'c Comparison, output: usize, message: usize) -> Vec<&'c Row> {
+fn rows_after<'c>(comparison: &'c RunComparison, output: usize, message: usize) -> Vec<&'c Row> {
     let start_ns = sent_ns(comparison, message).unwrap_or(0) + 1;
     let period = start_ns..sent_ns(comparison, message + 1).unwrap_or(Nanos::MAX);
     let changes = comparison.expectation.plain.application.outputs[output].changes.iter();
@@ -172,7 +173,7 @@ fn rows_after<'c>(comparison: &'c Comparison, output: usize, message: usize) -> 
 }
 
 /// Whether it was the request of the held message that the fault held up, and no work beside it.
-fn has_waited(comparison: &Comparison, pair: &Overlapped) -> bool {
+fn has_waited(comparison: &RunComparison, pair: &Overlapped) -> bool {
     let run = comparison.run;
     let fault = &run.faults[pair.fault];
     let middle_ns = fault.at.unwrap_or(0).midpoint(fault.until);
@@ -186,7 +187,7 @@ fn has_waited(comparison: &Comparison, pair: &Overlapped) -> bool {
 
 /// Whether the plain run has finished each message before it sent the next. Each accepted one shows in
 /// all outputs by then, and nothing follows later than that after the last one before the probe.
-fn keeps_up(comparison: &Comparison) -> bool {
+fn keeps_up(comparison: &RunComparison) -> bool {
     let load = 0..comparison.application.load().len();
     let times: Vec<Nanos> =
         load.clone().filter_map(|message| sent_ns(comparison, message)).collect();
@@ -202,7 +203,7 @@ fn keeps_up(comparison: &Comparison) -> bool {
 }
 
 /// Says so if two different inputs overlapped, and the outputs show no data that both have touched.
-pub fn note(comparison: &Comparison) -> Option<String> {
+pub fn note(comparison: &RunComparison) -> Option<String> {
     let pair = comparison.run.application.overlaps.iter().find(|pair| pair.held != pair.rival)?;
     let mut views = comparison.expectation.shape.views.iter().enumerate();
     let has_common_row = views.any(|(number, view)| {

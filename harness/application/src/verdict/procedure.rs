@@ -9,33 +9,33 @@
 //!
 //! A reference run is made only if a difference is left, so a run that holds costs none.
 
-use crate::compare::comparison::{Compared, Comparison, Explained, may_be_by_order};
-use crate::compare::copies::{Copies, at_most_once};
+use crate::compare::comparison::{ExplainedOutputs, OutputDiff, RunComparison, may_be_by_order};
+use crate::compare::copies::{PossibleCopies, at_most_once};
 use crate::compare::discovered;
-use crate::compare::excuses::Excuses;
-use crate::compare::explanation::{Search, Trial, Trials};
+use crate::compare::excuses::DifferenceExcuses;
+use crate::compare::explanation::{CandidateReference, CandidateReferences, ReferenceSearch};
 use crate::compare::row_files;
 use crate::compare::row_order;
-use crate::expect::shape::Shape;
+use crate::expect::shape::OutputShape;
 use crate::expect::stated;
 use crate::explain::causes;
-use crate::plan::Variation;
+use crate::plan::ReferenceVariation;
 use crate::plan::references::final_rows;
-use crate::rows::differences::Differences;
-use crate::rows::state::State;
+use crate::rows::differences::RowDifferences;
+use crate::rows::state::OutputState;
 use aftermath_core::application::{Application, View};
 use std::borrow::Cow;
 
 const TOO_MANY: &str = "has rows that may come from inputs with an unknown outcome, and those are \
     too many to try each combination; use a shorter fault";
 
-impl Comparison<'_> {
+impl RunComparison<'_> {
     /// Explains the outputs with these indices, all of which have a view.
     ///
     /// # Errors
     /// Returns why a reference run that it needs has no result.
-    pub fn explain(&self, group: &[usize]) -> Result<Explained, String> {
-        let is_right = |explained: &Explained| self.is_right(group, explained);
+    pub fn explain(&self, group: &[usize]) -> Result<ExplainedOutputs, String> {
+        let is_right = |explained: &ExplainedOutputs| self.is_right(group, explained);
         let in_order = self.explain_in_one_order(group)?;
         // A refused input may have taken effect only when it was sent again, after all others.
         let sent = self.run.application.sent.iter().enumerate();
@@ -46,13 +46,13 @@ impl Comparison<'_> {
         }
         // The order in which the inputs were sent again counts only if it explains everything.
         // Without its reference runs, that stays open, so nothing may accuse the application.
-        let as_sent = Comparison { late: &late, ..*self }.explain_in_one_order(group)?;
+        let as_sent = RunComparison { late: &late, ..*self }.explain_in_one_order(group)?;
         Ok(if is_right(&as_sent) { as_sent } else { in_order })
     }
 
-    fn explain_in_one_order(&self, group: &[usize]) -> Result<Explained, String> {
+    fn explain_in_one_order(&self, group: &[usize]) -> Result<ExplainedOutputs, String> {
         let (shape, trials) = self.refine(group)?;
-        let excuses = Excuses { comparison: self, shape: &shape, group };
+        let excuses = DifferenceExcuses { comparison: self, shape: &shape, group };
         let chosen = self.choose(&trials, &excuses)?;
         let is_explained = self.violations(group, &chosen.differences) == 0;
         // If the search gave up without an explanation, an untried combination may be the right one.
@@ -68,7 +68,7 @@ impl Comparison<'_> {
         if !is_explained {
             self.with_search(&shape, group, |search| {
                 let explains =
-                    |state: &State| self.violations(group, &search.differences(state)) == 0;
+                    |state: &OutputState| self.violations(group, &search.differences(state)) == 0;
                 excuses.excuse_requeued(&mut outputs, &chosen.copies, explains);
             });
         }
@@ -85,18 +85,22 @@ impl Comparison<'_> {
     }
 
     /// The result of an output that must be empty.
-    pub fn against_no_rows(&self, number: usize) -> Compared {
+    pub fn against_no_rows(&self, number: usize) -> OutputDiff {
         let output = &self.outputs()[number];
         let differences = stated::differences(output, final_rows(self.run, number));
         let differences = differences.expect("it states its rows");
-        Compared { view: View::of(output), differences, from_resends: 0, doubt: None }
+        OutputDiff { view: View::of(output), differences, from_resends: 0, doubt: None }
     }
 
     /// Steps 1 and 2.
-    fn refine(&self, group: &[usize]) -> Result<(Cow<'_, Shape>, Trials), String> {
+    fn refine(
+        &self,
+        group: &[usize],
+    ) -> Result<(Cow<'_, OutputShape>, CandidateReferences), String> {
         let mut shape = Cow::Borrowed(&self.expectation.shape);
         let mut trials = self.with_search(&shape, group, |search| search.run())?;
-        let differs = |trials: &Trials, matters: &dyn Fn(usize, &Differences) -> bool| {
+        let differs = |trials: &CandidateReferences,
+                       matters: &dyn Fn(usize, &RowDifferences) -> bool| {
             let nearest = trials.list.iter().min_by_key(|trial| trial.count());
             let mut each = group.iter().zip(&nearest.expect("there is a trial").differences);
             each.any(|(output, found)| matters(*output, found))
@@ -104,7 +108,7 @@ impl Comparison<'_> {
         // A column that only numbers the rows differs when inputs change places. A run with the
         // inputs reversed shows such columns.
         if differs(&trials, &|output, found| may_be_by_order(&self.outputs()[output], found)) {
-            let reversed = (self.references)(&Variation::Reversed)?;
+            let reversed = (self.references)(&ReferenceVariation::Reversed)?;
             if let Some(refined) = shape.with_row_numbers(self.outputs(), &reversed, self.run) {
                 trials = self.with_search(&refined, group, |search| search.run())?;
                 shape = Cow::Owned(refined);
@@ -113,7 +117,7 @@ impl Comparison<'_> {
         // An application that fails under a backlog shows no batches, and that is all.
         if differs(&trials, &|output, found| {
             found.count() > 0 && shape.as_batches(output).is_some()
-        }) && let Ok(backlog) = (self.references)(&Variation::Backlog)
+        }) && let Ok(backlog) = (self.references)(&ReferenceVariation::Backlog)
             && let Some(refined) = shape.with_batches(self.outputs(), &backlog)
         {
             trials = self.with_search(&refined, group, |search| search.run())?;
@@ -122,14 +126,19 @@ impl Comparison<'_> {
         Ok((shape, trials))
     }
 
-    fn with_search<T>(&self, shape: &Shape, group: &[usize], work: impl FnOnce(&Search) -> T) -> T {
-        work(&Search {
+    fn with_search<T>(
+        &self,
+        shape: &OutputShape,
+        group: &[usize],
+        work: impl FnOnce(&ReferenceSearch) -> T,
+    ) -> T {
+        work(&ReferenceSearch {
             outputs: self.outputs(),
             has_same_clock: self.has_same_clock,
             group,
             shape,
             observed: &shape.state_of(self.run),
-            copies: &Copies::of(
+            copies: &PossibleCopies::of(
                 &self.run.application.sent,
                 &self.expectation.plain.application.sent,
             ),
@@ -148,7 +157,11 @@ impl Comparison<'_> {
     /// | 2 | the fewest differences, including those that the guarantees allow |
     ///
     /// Among equals, it is the one that was made first.
-    fn choose<'t>(&self, trials: &'t Trials, excuses: &Excuses) -> Result<&'t Trial, String> {
+    fn choose<'t>(
+        &self,
+        trials: &'t CandidateReferences,
+        excuses: &DifferenceExcuses,
+    ) -> Result<&'t CandidateReference, String> {
         let group = excuses.group;
         let mut ranks = Vec::new();
         for trial in &trials.list {
@@ -161,7 +174,7 @@ impl Comparison<'_> {
             for (rank, trial) in ranks.iter_mut().zip(&trials.list) {
                 let mut certain = excuses.without_order(&trial.differences)?;
                 if self.is_pending {
-                    certain = certain.iter().map(Differences::while_pending).collect();
+                    certain = certain.iter().map(RowDifferences::while_pending).collect();
                 }
                 rank[0] = self.violations(group, &certain).min(1);
             }
@@ -183,7 +196,11 @@ impl Comparison<'_> {
     /// | is not judged end to end | lenient |
     /// | violates its guarantee leniently, but not strictly | lenient |
     /// | any other | strict |
-    fn against(&self, search: &Search, trial: &Trial) -> Result<Vec<Compared>, String> {
+    fn against(
+        &self,
+        search: &ReferenceSearch,
+        trial: &CandidateReference,
+    ) -> Result<Vec<OutputDiff>, String> {
         let once = at_most_once(&trial.copies);
         let without_resends = if once == trial.copies {
             trial.differences.clone()
@@ -192,7 +209,7 @@ impl Comparison<'_> {
         };
         let each = search.group.iter().zip(&trial.differences).zip(without_resends);
         let compared = each.map(|((output, lenient), strict)| {
-            let violates = |found: &Differences| found.violations(&self.outputs()[*output]) > 0;
+            let violates = |found: &RowDifferences| found.violations(&self.outputs()[*output]) > 0;
             // A resend may repeat rows. One that only breaks a link has spoilt the first copy.
             let is_spoilt = strict.links.len() == strict.count()
                 && strict.links.iter().any(|link| !link.is_measure);
@@ -201,7 +218,7 @@ impl Comparison<'_> {
             let by_resends = strict.count().saturating_sub(lenient.count()) as u64;
             let from_resends = if is_spoilt { 0 } else { by_resends };
             let differences = if is_strict { strict } else { lenient.clone() };
-            Compared { view: view_of(search, *output), differences, from_resends, doubt: None }
+            OutputDiff { view: view_of(search, *output), differences, from_resends, doubt: None }
         });
         Ok(compared.collect())
     }
@@ -209,17 +226,25 @@ impl Comparison<'_> {
     /// The differences if an untried combination may be the right one. The fewest and the most copies
     /// bound the number of rows, so a loss or a duplicate beyond those is certain. A sum can have any
     /// value in between.
-    fn against_all(&self, search: &Search, trials: &Trials) -> Vec<Compared> {
+    fn against_all(
+        &self,
+        search: &ReferenceSearch,
+        trials: &CandidateReferences,
+    ) -> Vec<OutputDiff> {
         let compared = search.group.iter().map(|output| {
-            let is_allowed = |trial: &&Trial| {
+            let is_allowed = |trial: &&CandidateReference| {
                 !self.is_end_to_end(*output) || trial.copies == at_most_once(&trial.copies)
             };
-            let states: Vec<&State> =
+            let states: Vec<&OutputState> =
                 trials.list.iter().filter(is_allowed).map(|trial| &trial.state).collect();
             let outside = search.outside(*output, &states);
-            Compared {
+            OutputDiff {
                 view: view_of(search, *output),
-                differences: Differences { wrong: Vec::new(), unexpected: Vec::new(), ..outside },
+                differences: RowDifferences {
+                    wrong: Vec::new(),
+                    unexpected: Vec::new(),
+                    ..outside
+                },
                 from_resends: 0,
                 doubt: Some(TOO_MANY.to_string()),
             }
@@ -238,6 +263,6 @@ impl Comparison<'_> {
     }
 }
 
-fn view_of(search: &Search, output: usize) -> View {
+fn view_of(search: &ReferenceSearch, output: usize) -> View {
     search.shape.views[output].clone().expect("the group has views")
 }

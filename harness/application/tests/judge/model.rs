@@ -1,8 +1,8 @@
 //! An application as a function from the inputs that it has applied to its rows, so that the judge
 //! can be tested without any process.
 
-use aftermath_application::plan::{Variation, complete, reference};
-use aftermath_application::{ApplicationRun, Expectation, record};
+use aftermath_application::plan::{ReferenceVariation, complete, reference};
+use aftermath_application::{ApplicationRun, ExpectedOutputs, record};
 use aftermath_core::Registry;
 use aftermath_core::application::{Change, Observation, OutputLog, Row, Sent};
 use aftermath_core::check::{Call, Operation, Outcome, Value};
@@ -67,7 +67,7 @@ pub struct Model {
     /// For each output.
     rows: Vec<Rows>,
     /// The reference runs that the judge has asked for, beyond the two main ones.
-    pub asked: RefCell<Vec<Variation>>,
+    pub asked: RefCell<Vec<ReferenceVariation>>,
 }
 
 impl Model {
@@ -117,9 +117,10 @@ impl Model {
         let mut plan = workload_run(&case.config, case.config.workload().unwrap(), Seed(5), 0);
         complete(&mut plan, spec, application);
         let plan = &plan;
-        let references = &|variation: &Variation| {
+        let references = &|variation: &ReferenceVariation| {
             let mut asked = self.asked.borrow_mut();
-            let is_main = matches!(variation, Variation::Plain | Variation::Shifted);
+            let is_main =
+                matches!(variation, ReferenceVariation::Plain | ReferenceVariation::Shifted);
             if !is_main && !asked.contains(variation) {
                 asked.push(variation.clone());
             }
@@ -135,7 +136,7 @@ impl Model {
         }];
         change(&mut recorded);
         let run = HistoryRun { scenario, case, plan, result: &Ok(recorded), folder: None };
-        let expectation = &Expectation::new(application, references);
+        let expectation = &ExpectedOutputs::new(application, references);
         let judged = ApplicationRun { run, spec, application, expectation, references };
         record(&judged, RunId { seed: 5, stratum: None })
     }

@@ -3,7 +3,7 @@
 
 use super::cases::*;
 use super::model::{Applied, MS, Model, Rows, World, harm, output, row};
-use aftermath_application::plan::Variation;
+use aftermath_application::plan::ReferenceVariation;
 use aftermath_core::application::{Change, Row, counted};
 use aftermath_core::workload::Recorded;
 use aftermath_record::record::{Status, Time};
@@ -320,7 +320,7 @@ fn rows_that_expire_while_a_run_waits_are_not_lost() {
         run.application.outputs[0].rows.remove(0);
     });
     assert_inconclusive(&record, "still changes minutes after");
-    assert!(model.asked.borrow().contains(&Variation::Longer(960_000 * MS)));
+    assert!(model.asked.borrow().contains(&ReferenceVariation::Longer(960_000 * MS)));
 }
 
 #[test]

@@ -2,8 +2,8 @@
 
 use crate::judge::history::HistoryRun;
 use crate::judge::record::RunId;
-use aftermath_application::plan::{Variation, complete, reference};
-use aftermath_application::{ApplicationRun, Expectation, discovered_outputs, record};
+use aftermath_application::plan::{ReferenceVariation, complete, reference};
+use aftermath_application::{ApplicationRun, ExpectedOutputs, discovered_outputs, record};
 use aftermath_core::application::cells::{CALL_NUMBER, FILE};
 use aftermath_core::application::{Application, Row};
 use aftermath_core::cluster::ClusterSpec;
@@ -40,7 +40,7 @@ impl<'a> ApplicationCase<'a> {
     /// # Errors
     /// Returns the cause, with the end of the log.
     pub fn try_without_faults(&self, plan: &WorkloadPlan) -> Result<(), String> {
-        self.reference(&self.with_outputs(plan)?, &Variation::Plain).map(drop)
+        self.reference(&self.with_outputs(plan)?, &ReferenceVariation::Plain).map(drop)
     }
 
     /// The plan with what the reference runs have shown, if they have a result.
@@ -72,7 +72,7 @@ impl<'a> ApplicationCase<'a> {
             Err(why) => Ok(Recorded { impossible: Some(why.clone()), ..Recorded::default() }),
         };
         let run = HistoryRun { scenario, case, plan: &informed, result: &result, folder };
-        let references = &|variation: &Variation| self.reference(plan, variation);
+        let references = &|variation: &ReferenceVariation| self.reference(plan, variation);
         let record =
             record(&ApplicationRun { run, spec, application, expectation, references }, id);
         if let (Ok(recorded), Ok(expectation)) = (&mut result, expectation) {
@@ -86,7 +86,8 @@ impl<'a> ApplicationCase<'a> {
     fn with_outputs(&self, plan: &WorkloadPlan) -> Result<WorkloadPlan, String> {
         let mut plan = plan.clone();
         if self.application.outputs.is_empty() {
-            let outputs = discovered_outputs(&*self.reference(&plan, &Variation::Discovery)?)?;
+            let outputs =
+                discovered_outputs(&*self.reference(&plan, &ReferenceVariation::Discovery)?)?;
             let own = plan.application.as_mut().expect("it is the plan of an application");
             own.goals = vec![None; outputs.len()];
             own.discovered = outputs;
@@ -95,7 +96,7 @@ impl<'a> ApplicationCase<'a> {
     }
 
     /// The plan with its outputs, and what the main reference runs say about those.
-    fn expectation(&self, plan: &WorkloadPlan) -> (WorkloadPlan, Result<Expectation, String>) {
+    fn expectation(&self, plan: &WorkloadPlan) -> (WorkloadPlan, Result<ExpectedOutputs, String>) {
         let plan = match self.with_outputs(plan) {
             Ok(plan) => plan,
             Err(why) => return (plan.clone(), Err(why)),
@@ -103,18 +104,18 @@ impl<'a> ApplicationCase<'a> {
         let spec = self.spec.for_plan(plan.application.as_ref());
         let application = spec.application.as_ref().expect("it is an application");
         let expectation =
-            Expectation::new(application, &|variation| self.reference(&plan, variation));
+            ExpectedOutputs::new(application, &|variation| self.reference(&plan, variation));
         (plan, expectation)
     }
 
     fn reference(
         &self,
         plan: &WorkloadPlan,
-        variation: &Variation,
+        variation: &ReferenceVariation,
     ) -> Result<Arc<Recorded>, String> {
         let mut plan = reference(plan, self.spec, self.application, variation);
         // The times of this run say when rows are due, and of the others only the rows matter.
-        if *variation == Variation::Plain {
+        if *variation == ReferenceVariation::Plain {
             plan.charging = Charging::Like(self.case.config.charges.reference.clone());
         }
         let run = self.case.config.service.hosts.record_reference(&plan);

@@ -1,9 +1,9 @@
 //! Random ids that belong to different links are never equal without faults. If a run has one id in
 //! two links, the program has put it in the wrong place, as a secret token in a public address.
 
-use super::{Link, is_of_attempt};
+use super::{ValueLink, is_of_attempt};
 use crate::rows::differences::BrokenLink;
-use crate::rows::state::{Slot, State};
+use crate::rows::state::{OutputState, RowSlot};
 use crate::rows::wording;
 use aftermath_core::application::{Output, Row};
 use std::collections::{BTreeMap, BTreeSet};
@@ -15,16 +15,16 @@ const RANDOM_LENGTH_MIN: usize = 12;
 #[derive(Clone, Copy)]
 struct Cell<'a> {
     link: usize,
-    slot: &'a Slot,
+    slot: &'a RowSlot,
     row: &'a Row,
 }
 
 /// The values of a run that join two links which no value joins in the state `right`.
 pub fn joined_links(
-    links: &[&Link],
+    links: &[&ValueLink],
     outputs: &[Output],
-    observed: &State,
-    right: &State,
+    observed: &OutputState,
+    right: &OutputState,
 ) -> Vec<BrokenLink> {
     let usual: BTreeSet<(usize, usize)> =
         joints(links, right).iter().map(|(first, other)| (first.link, other.link)).collect();
@@ -45,7 +45,7 @@ pub fn joined_links(
 }
 
 /// The pairs of cells of different links that have the same random id.
-fn joints<'a>(links: &[&'a Link], state: &'a State) -> Vec<(Cell<'a>, Cell<'a>)> {
+fn joints<'a>(links: &[&'a ValueLink], state: &'a OutputState) -> Vec<(Cell<'a>, Cell<'a>)> {
     let mut first_cells: BTreeMap<&String, Cell> = BTreeMap::new();
     let mut joints = Vec::new();
     for (link, own) in links.iter().enumerate() {

@@ -8,18 +8,23 @@
 //! | is in any other row | no |
 //! | is only in further copies, as the fresh id of a retry | yes, unless it is a message's key, or points at a missing row |
 
-use super::{Link, Occurrence, Profile, identifies_message, is_id, names_output};
+use super::{Occurrence, Profile, ValueLink, identifies_message, is_id, names_output};
 use crate::rows::differences::BrokenLink;
-use crate::rows::state::{Slot, State};
+use crate::rows::state::{OutputState, RowSlot};
 use crate::rows::wording;
 use aftermath_core::application::cells::CALL_NUMBER;
 use aftermath_core::application::{Output, Row};
 use aftermath_record::record::Guarantee;
 use std::collections::{BTreeMap, BTreeSet};
 
-impl Link {
+impl ValueLink {
     /// The values of a run that cannot be paired. Its rows, apart from those values, must be right.
-    pub fn broken(&self, outputs: &[Output], observed: &State, right: &State) -> Vec<BrokenLink> {
+    pub fn broken(
+        &self,
+        outputs: &[Output],
+        observed: &OutputState,
+        right: &OutputState,
+    ) -> Vec<BrokenLink> {
         let check = Check { link: self, outputs };
         let observed = self.profiles(observed);
         let expected = self.profiles(right);
@@ -37,12 +42,12 @@ impl Link {
 }
 
 struct Check<'a> {
-    link: &'a Link,
+    link: &'a ValueLink,
     outputs: &'a [Output],
 }
 
 impl Check<'_> {
-    fn claim(&self, slot: &Slot) -> Guarantee {
+    fn claim(&self, slot: &RowSlot) -> Guarantee {
         self.outputs[slot.output].claims.guarantee()
     }
 
@@ -57,7 +62,7 @@ impl Check<'_> {
 
     /// Whether a value may belong to an abandoned attempt.
     fn is_retry(&self, profile: &Profile) -> bool {
-        let has = |owner: &Slot| profile.keys().any(|(slot, _)| *slot == owner);
+        let has = |owner: &RowSlot| profile.keys().any(|(slot, _)| *slot == owner);
         profile.keys().all(|(slot, _)| {
             self.claim(slot).duplicates
                 && !identifies_message(slot, self.outputs)
@@ -66,7 +71,7 @@ impl Check<'_> {
     }
 
     /// The slot whose rows a slot points at, as far as their names tell.
-    fn target_of(&self, slot: &Slot) -> Option<&Slot> {
+    fn target_of(&self, slot: &RowSlot) -> Option<&RowSlot> {
         let mut others = self.link.owners.iter().filter(|owner| owner.output != slot.output);
         let is_own_id = is_id(&slot.column) || is_call_number(slot);
         others.find(|owner| {
@@ -116,13 +121,13 @@ impl Check<'_> {
 
     /// "id in orders for ref = orders-2".
     fn cell(&self, occurrence: &Occurrence) -> String {
-        let Slot { output, column, .. } = occurrence.0;
+        let RowSlot { output, column, .. } = occurrence.0;
         let name = &self.outputs[*output].name;
         format!("{} in {name} for {}", wording::column(column), rest_of(occurrence))
     }
 }
 
-fn is_call_number(slot: &Slot) -> bool {
+fn is_call_number(slot: &RowSlot) -> bool {
     slot.column.ends_with(CALL_NUMBER)
 }
 

@@ -28,7 +28,7 @@ pub use apart::joined_links;
 pub use sizes::outgrown_numbers;
 pub use times::{colliding_times, is_steady, moved_times};
 
-use crate::rows::state::{Slot, State};
+use crate::rows::state::{OutputState, RowSlot};
 use aftermath_core::application::lists::INHERITED;
 use aftermath_core::application::{Output, Row, Source, counted};
 use std::collections::{BTreeMap, BTreeSet};
@@ -54,26 +54,26 @@ const ATTEMPT_WORDS: &[&str] = &[
 
 /// Slots that share their values.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Link {
-    pub slots: BTreeSet<Slot>,
+pub struct ValueLink {
+    pub slots: BTreeSet<RowSlot>,
     /// Those in which each row has a value of its own. There is at least one, so the id of a process
     /// is no link.
-    owners: BTreeSet<Slot>,
+    owners: BTreeSet<RowSlot>,
 }
 
 /// A row that has a value, with the slot of that value.
-type Occurrence<'a> = (&'a Slot, &'a Rc<Row>);
+type Occurrence<'a> = (&'a RowSlot, &'a Rc<Row>);
 
 /// How often each row has one value.
 type Profile<'a> = BTreeMap<Occurrence<'a>, u64>;
 
-impl Link {
+impl ValueLink {
     /// Whether two states have the same profiles.
-    pub fn is_kept(&self, one: &State, other: &State) -> bool {
+    pub fn is_kept(&self, one: &OutputState, other: &OutputState) -> bool {
         counted(self.profiles(one)) == counted(self.profiles(other))
     }
 
-    fn profiles<'a>(&'a self, state: &'a State) -> Vec<Profile<'a>> {
+    fn profiles<'a>(&'a self, state: &'a OutputState) -> Vec<Profile<'a>> {
         let mut profiles: BTreeMap<&String, Profile> = BTreeMap::new();
         for slot in &self.slots {
             for (value, row) in state.values_in(slot) {
@@ -85,23 +85,23 @@ impl Link {
 }
 
 /// What the links are found in.
-pub struct Evidence<'a> {
+pub struct LinkEvidence<'a> {
     pub outputs: &'a [Output],
     /// The states of the two main reference runs.
-    pub states: &'a [State; 2],
+    pub states: &'a [OutputState; 2],
     /// The columns that number their rows, with their outputs. All of them count from 1, so their
     /// values prove nothing, and only their names can link them.
     pub row_numbers: &'a BTreeSet<(usize, String)>,
 }
 
-impl Evidence<'_> {
-    pub fn links(&self) -> Vec<Link> {
-        let slots: Vec<&Slot> = self.states[0].values.keys().collect();
-        let owners: BTreeSet<Slot> =
+impl LinkEvidence<'_> {
+    pub fn links(&self) -> Vec<ValueLink> {
+        let slots: Vec<&RowSlot> = self.states[0].values.keys().collect();
+        let owners: BTreeSet<RowSlot> =
             slots.iter().copied().filter(|slot| self.is_unique(slot)).cloned().collect();
-        let link_of = |slots: BTreeSet<Slot>| Link { owners: &slots & &owners, slots };
-        let is_kept = |link: &Link| link.is_kept(&self.states[0], &self.states[1]);
-        let mut groups: Vec<BTreeSet<Slot>> = Vec::new();
+        let link_of = |slots: BTreeSet<RowSlot>| ValueLink { owners: &slots & &owners, slots };
+        let is_kept = |link: &ValueLink| link.is_kept(&self.states[0], &self.states[1]);
+        let mut groups: Vec<BTreeSet<RowSlot>> = Vec::new();
         for owner in &owners {
             let mut group = BTreeSet::from([owner.clone()]);
             for slot in slots.iter().copied().filter(|slot| self.may_point_at(slot, owner)) {
@@ -121,7 +121,7 @@ impl Evidence<'_> {
         groups.into_iter().map(link_of).filter(is_kept).collect()
     }
 
-    fn is_unique(&self, slot: &Slot) -> bool {
+    fn is_unique(&self, slot: &RowSlot) -> bool {
         self.states.iter().all(|state| {
             let count = state.values_in(slot).len();
             count > 1 && distinct_values(state, slot).len() == count
@@ -130,17 +130,17 @@ impl Evidence<'_> {
 
     /// Whether two rows must not share a value even if nothing points at it. A number may be unique
     /// by chance, as a duration is.
-    fn stays_unique(&self, slot: &Slot) -> bool {
+    fn stays_unique(&self, slot: &RowSlot) -> bool {
         let is_number = |(value, _): &(String, Rc<Row>)| value.parse::<i64>().is_ok();
         let is_random_id =
             !self.states[0].values_in(slot).iter().all(is_number) && !is_of_attempt(&slot.column);
         is_random_id || identifies_message(slot, self.outputs)
     }
 
-    fn may_point_at(&self, slot: &Slot, owner: &Slot) -> bool {
+    fn may_point_at(&self, slot: &RowSlot, owner: &RowSlot) -> bool {
         let is_row_number =
-            |slot: &Slot| self.row_numbers.contains(&(slot.output, slot.column.clone()));
-        let is_independent = |slot: &Slot| self.outputs[slot.output].is_independent;
+            |slot: &RowSlot| self.row_numbers.contains(&(slot.output, slot.column.clone()));
+        let is_independent = |slot: &RowSlot| self.outputs[slot.output].is_independent;
         let is_allowed = if is_row_number(slot) || is_row_number(owner) {
             is_id(&owner.column) && names_output(&slot.column, &self.outputs[owner.output])
         } else {
@@ -158,13 +158,13 @@ impl Evidence<'_> {
 
 /// Whether a slot is in the `key` of messages, by which their receiver drops a repeated one. The key
 /// of a table is no such slot, because a table gives each further copy a new key.
-fn identifies_message(slot: &Slot, outputs: &[Output]) -> bool {
+fn identifies_message(slot: &RowSlot, outputs: &[Output]) -> bool {
     let output = &outputs[slot.output];
     matches!(output.source, Source::Calls(_) | Source::Channel(_))
         && output.key.contains(&slot.column)
 }
 
-fn distinct_values<'a>(state: &'a State, slot: &Slot) -> BTreeSet<&'a String> {
+fn distinct_values<'a>(state: &'a OutputState, slot: &RowSlot) -> BTreeSet<&'a String> {
     state.values_in(slot).iter().map(|(value, _)| value).collect()
 }
 

@@ -3,7 +3,7 @@
 //! such duration: it may be the time since 1970, because its start was lost.
 
 use crate::rows::differences::BrokenLink;
-use crate::rows::state::{Slot, State};
+use crate::rows::state::{OutputState, RowSlot};
 use crate::rows::wording;
 use aftermath_core::application::masks::Mask;
 
@@ -14,7 +14,11 @@ const UNIX_TIME_FACTOR: f64 = 100_000.0;
 const DURATION_MIN_NS: f64 = 1_000.0;
 
 /// The numbers in a slot that are far larger than any in the state `right`.
-pub fn outgrown_numbers(slot: &Slot, observed: &State, right: &State) -> Vec<BrokenLink> {
+pub fn outgrown_numbers(
+    slot: &RowSlot,
+    observed: &OutputState,
+    right: &OutputState,
+) -> Vec<BrokenLink> {
     let expected = right.numbers.get(slot).into_iter().flatten();
     let largest = expected.map(|(number, _)| number.abs()).fold(0.0, f64::max);
     let allowed = largest * observed.length_ns as f64 / DURATION_MIN_NS;

@@ -2,7 +2,7 @@
 //! cannot move it by days, as a renewal does that is applied twice.
 
 use crate::rows::differences::BrokenLink;
-use crate::rows::state::{Slot, State};
+use crate::rows::state::{OutputState, RowSlot};
 use crate::rows::wording;
 use aftermath_core::application::Row;
 use aftermath_systems::protocol::SECOND;
@@ -15,17 +15,22 @@ const SLACK_S: u64 = 30 * MINUTE_S;
 const MINUTE_S: u64 = 60;
 
 /// The times in a slot that are far from each time of the same row in the state `right`.
-pub fn moved_times(slot: &Slot, observed: &State, right: &State) -> Vec<BrokenLink> {
+pub fn moved_times(slot: &RowSlot, observed: &OutputState, right: &OutputState) -> Vec<BrokenLink> {
     moved_beyond(SLACK_S, slot, observed, right)
 }
 
 /// Whether the times of two runs without faults differ by no more than those runs last. Times with
 /// a random part, such as the jitter of a schedule, are not steady.
-pub fn is_steady(slot: &Slot, one: &State, other: &State) -> bool {
+pub fn is_steady(slot: &RowSlot, one: &OutputState, other: &OutputState) -> bool {
     moved_beyond(MINUTE_S, slot, one, other).is_empty()
 }
 
-fn moved_beyond(slack_s: u64, slot: &Slot, observed: &State, right: &State) -> Vec<BrokenLink> {
+fn moved_beyond(
+    slack_s: u64,
+    slot: &RowSlot,
+    observed: &OutputState,
+    right: &OutputState,
+) -> Vec<BrokenLink> {
     let mut expected: BTreeMap<&Row, BTreeSet<i64>> = BTreeMap::new();
     for (seconds, row) in right.times.get(slot).into_iter().flatten() {
         expected.entry(row).or_default().insert(*seconds);
@@ -53,7 +58,11 @@ fn moved_beyond(slack_s: u64, slot: &Slot, observed: &State, right: &State) -> V
 
 /// The rows that share a time in a slot that is a schedule: one whose times in the state `right` lie
 /// further apart than either run lasts, so that no delay brings two of them together.
-pub fn colliding_times(slot: &Slot, observed: &State, right: &State) -> Vec<BrokenLink> {
+pub fn colliding_times(
+    slot: &RowSlot,
+    observed: &OutputState,
+    right: &OutputState,
+) -> Vec<BrokenLink> {
     let expected = right.times.get(slot).into_iter().flatten();
     let mut expected: Vec<i64> = expected.map(|(seconds, _)| *seconds).collect();
     expected.sort_unstable();
@@ -78,6 +87,6 @@ pub fn colliding_times(slot: &Slot, observed: &State, right: &State) -> Vec<Brok
     colliding
 }
 
-fn longer_run_s(one: &State, other: &State) -> u64 {
+fn longer_run_s(one: &OutputState, other: &OutputState) -> u64 {
     one.length_ns.max(other.length_ns).div_ceil(SECOND)
 }
