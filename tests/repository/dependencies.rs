@@ -31,7 +31,10 @@ fn a_production_build_has_tokio_and_the_facade() {
 #[test]
 fn the_slim_test_package_has_no_command_line_and_no_rendering() {
     let crates = crates("aftermath-sim");
-    assert!(!ours(&crates).iter().any(|name| ["harness", "reports"].contains(name)), "{crates:?}");
+    assert!(
+        !ours(&crates).iter().any(|name| ["application", "harness", "reports"].contains(name)),
+        "{crates:?}"
+    );
     // The user's crate and tokio's macros come on top, and 80 is the budget.
     assert!(crates.len() <= 78, "{crates:?}");
 }

@@ -60,8 +60,8 @@ pub fn scenario(heading: &Heading, config: &RunConfig) -> String {
 /// cluster, and names the original scenario for them.
 pub fn service(heading: &Heading, config: &ServiceConfig) -> String {
     let mut run = service_keys(config, |file| relative(file, heading.directory), &[]);
-    let (Kind::Cluster { spec, source, .. }, Some(secrets)) =
-        (&config.kind, Secrets::of_case(config))
+    let (Some((spec, source)), Some(secrets)) =
+        (config.cluster_with_source(), Secrets::of_case(config))
     else {
         return file(heading, "", run);
     };
@@ -215,24 +215,26 @@ pub(super) fn service_keys(
         faults: config.swarm.as_ref().map(|swarm| Drawn { swarm: Some(swarm.clone()) }),
         ..Run::default()
     };
-    let Some(workload) = config.workload() else { return without_defaults(&run, told) };
+    let Some(load) = config.load_times() else { return without_defaults(&run, told) };
     run.input = None;
-    run.workload = Some(Workload::of(workload, config.claims));
+    let workload = config.workload();
+    run.workload = workload.map(|workload| Workload::of(workload, config.claims));
     // Under a workload, the default of `service.patience` is not that of its table.
     let told = [told, &["service.patience"]].concat();
-    let Kind::Cluster { spec, source, .. } = &config.kind else {
+    let Some((spec, source)) = config.cluster_with_source() else {
         return without_defaults(&run, &told);
     };
     add_cluster(&mut run, spec, source);
     run.client = Some(Client::of(&spec.client, config.patience_ns));
     // Probes are part of the run, and the expectation that asked for them may not be written.
-    run.observe_leaders = spec.deterministic && spec.needs_leaders && !workload.single_leader;
+    run.observe_leaders =
+        spec.deterministic && spec.needs_leaders && !workload.is_some_and(|it| it.single_leader);
     let mut keys = without_defaults(&run, &told);
-    if spec.application.is_some() {
+    if let Kind::Application { .. } = config.kind {
         keys.shift_remove("client");
         keys.insert("deterministic".to_string(), spec.deterministic.into());
-        let length = Time::<0>(workload.length_ns);
-        let after = Time::<0>(workload.after_ns);
+        let length = Time::<0>(load.length_ns);
+        let after = Time::<0>(load.after_ns);
         keys.insert("workload".to_string(), json!({ "length": length, "after": after }));
     }
     let tables =

@@ -19,8 +19,8 @@ fn an_application_has_its_own_defaults() {
     assert!(spec.deterministic);
     assert_eq!((spec.client.run.as_str(), spec.client.count), (CLIENT_SCRIPT, 2));
     // The tenth message is due after 900 ms.
-    let workload = config.workload().unwrap();
-    assert_eq!((workload.length_ns, workload.after_ns), (1_400 * MILLISECOND, SECOND));
+    let load = config.load_times().unwrap();
+    assert_eq!((load.length_ns, load.after_ns), (1_400 * MILLISECOND, SECOND));
     assert_eq!((config.service.name, config.patience_ns), ("application", 10 * SECOND));
 }
 

@@ -69,14 +69,16 @@ fn a_written_application_is_read_back_unchanged_from_another_folder() {
     let scratch = Scratch::new("written-application");
     let cluster = format!("{NODES}[client]\nrun = \"a\"\n[workload]\nkind = \"set\"");
     let mut swept = config(load(&scratch, "swept.toml", &shop()));
-    let workload = swept.workload_mut().unwrap();
-    workload.length_ns = 5_000_000_000;
-    workload.after_ns = 3_000_000_000;
+    swept.change_load_times(|load| {
+        load.length_ns = 5_000_000_000;
+        load.after_ns = 3_000_000_000;
+    });
     let cluster = config(load(&scratch, "cluster.toml", &cluster));
     for case in [full(&scratch).services.remove(0).config, swept, cluster] {
         let (text, again) = write_and_read(&scratch, "report/run/scenario.toml", &case);
         assert_eq!(again.cluster(), case.cluster(), "{text}");
         assert_eq!((again.workload(), &again.faults), (case.workload(), &case.faults), "{text}");
+        assert_eq!(again.load_times(), case.load_times(), "{text}");
         assert_eq!(again.drain_within_ns, case.drain_within_ns);
         assert!(!text.contains("DATABASE_URL") && !text.contains("secrets_from"), "{text}");
     }

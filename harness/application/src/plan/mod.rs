@@ -7,10 +7,15 @@
 pub(crate) mod references;
 
 use aftermath_core::application::{Application, ApplicationPlan, PlannedSend};
+use aftermath_core::check::{Consumers, Isolation, Model, Rules};
+use aftermath_core::claims::Claims;
 use aftermath_core::cluster::ClusterSpec;
 use aftermath_core::computing::Charging;
 use aftermath_core::seed::Seed;
-use aftermath_core::workload::{LongOutage, WorkloadPlan};
+use aftermath_core::workload::{LongOutage, Workload, WorkloadPlan};
+use aftermath_judge::plan::workload_run;
+use aftermath_scenario::config::{Kind, LoadTimes, ServiceConfig};
+use aftermath_scenario::workload_sections;
 use aftermath_systems::protocol::{MILLISECOND, Nanos, SECOND};
 
 /// By default, a run whose outputs are complete waits this long for a late duplicate, ns.
@@ -60,8 +65,43 @@ pub enum ReferenceVariation {
     TwoLogins,
 }
 
-/// Completes the plan of a run of an application, except for what only its reference runs know.
-pub fn complete(plan: &mut WorkloadPlan, spec: &ClusterSpec, application: &Application) {
+/// The plan of a run, without what only its reference runs know. Returns `None` if the
+/// configuration is no application.
+pub fn application_run(config: &ServiceConfig, seed: Seed, stratum: u32) -> Option<WorkloadPlan> {
+    let Kind::Application { spec, load, .. } = &config.kind else { return None };
+    let mut plan = workload_run(config, &as_workload(*load, config.claims), seed, stratum);
+    add_inputs(&mut plan, spec, spec.application.as_ref()?);
+    Some(plan)
+}
+
+/// A backend gets the times of the load as those of a workload, because released programs match on
+/// [`Request`](aftermath_core::hosts::Request), which therefore has no further variant.
+fn as_workload(LoadTimes { length_ns, after_ns }: LoadTimes, claims: Claims) -> Workload {
+    let defaults = workload_sections::Workload::default();
+    Workload {
+        model: Model::Log,
+        rules: Rules {
+            may_lose: claims == Claims::AtMostOnce,
+            may_duplicate: claims == Claims::AtLeastOnce,
+            may_reorder: true,
+        },
+        isolation: Isolation::default(),
+        rate_per_s: defaults.rate_per_s,
+        reads: false,
+        keys: 1,
+        single_leader: false,
+        idempotent: false,
+        consumers: Consumers::default(),
+        length_ns,
+        after_ns,
+        steady_ppm: defaults.steady.0,
+        commit_interval_ns: 0,
+        overlap_ppm: None,
+        bursts: Vec::new(),
+    }
+}
+
+fn add_inputs(plan: &mut WorkloadPlan, spec: &ClusterSpec, application: &Application) {
     let mut quiet_ns = plan.drain_ns;
     if plan.default_drain {
         quiet_ns = if spec.deterministic { QUIET_NS } else { REAL_QUIET_NS };
@@ -81,7 +121,7 @@ pub fn complete(plan: &mut WorkloadPlan, spec: &ClusterSpec, application: &Appli
     });
 }
 
-/// The plan of a reference run, from the [completed](complete) plan of any run of its case.
+/// The plan of a reference run, from the [plan](application_run) of any run of its case.
 pub fn reference(
     run: &WorkloadPlan,
     spec: &ClusterSpec,

@@ -1,7 +1,7 @@
 //! An application as a function from the inputs that it has applied to its rows, so that the judge
 //! can be tested without any process.
 
-use aftermath_application::plan::{ReferenceVariation, complete, reference};
+use aftermath_application::plan::{ReferenceVariation, application_run, reference};
 use aftermath_application::{ApplicationRun, ExpectedOutputs, record};
 use aftermath_core::Registry;
 use aftermath_core::application::{Change, Observation, OutputLog, Row, Sent};
@@ -10,7 +10,6 @@ use aftermath_core::hosts::{Capabilities, Hosts, InjectedFault, Request, Respons
 use aftermath_core::seed::Seed;
 use aftermath_core::workload::{Recorded, WorkloadPlan};
 use aftermath_judge::history::HistoryRun;
-use aftermath_judge::plan::workload_run;
 use aftermath_judge::record::RunId;
 use aftermath_record::application::Output;
 use aftermath_record::record::Record;
@@ -114,9 +113,7 @@ impl Model {
         let case = &scenario.services[0];
         let spec = case.config.cluster().unwrap();
         let application = spec.application.as_ref().unwrap();
-        let mut plan = workload_run(&case.config, case.config.workload().unwrap(), Seed(5), 0);
-        complete(&mut plan, spec, application);
-        let plan = &plan;
+        let plan = &application_run(&case.config, Seed(5), 0).unwrap();
         let references = &|variation: &ReferenceVariation| {
             let mut asked = self.asked.borrow_mut();
             let is_main =

@@ -29,7 +29,7 @@ pub struct Noise {
 
 impl Noise {
     pub fn of(case: AnyCase, records: &[&Record]) -> Noise {
-        let application = case.cluster().and_then(|spec| spec.application.as_ref());
+        let application = case.application();
         Noise {
             poll_ns: application.map_or(0, Application::shortest_poll_ns),
             is_charged: records.iter().any(|record| record.is_charged()),

@@ -42,7 +42,7 @@ pub fn pick(args: &PickArgs, registry: &Registry) -> Result<Exit, UsageError> {
     let scenario = &scenarios[0];
     let campaign = args.selection.campaign(&scenarios);
     let blocks = campaign.blocks();
-    let has_history = blocks.iter().any(|block| block.case.has_workload());
+    let has_history = blocks.iter().any(|block| block.case.has_history());
     let requirements = Requirements::new(args.guarantee, &args.require, args.least, has_history);
     let mut requirements = requirements.map_err(|error| wrong(harmless(&error)))?;
     if blocks.iter().any(|block| is_application(block.case)) {

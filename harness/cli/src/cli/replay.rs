@@ -26,9 +26,9 @@ use aftermath_runner::judge::record::RunId;
 use aftermath_runner::judge::status::mark_different;
 use aftermath_runner::subject::Subject;
 use aftermath_runner::subject::generated::of_seed;
+use aftermath_runner::subject::recorded::{RecordedRun, RecordedSubject};
 use aftermath_runner::subject::references::ReferenceCache;
 use aftermath_runner::subject::service::ServiceSubject;
-use aftermath_runner::subject::workload::{WorkloadRun, WorkloadSubject};
 
 use aftermath_core::cluster::MERGED_LOG;
 use aftermath_core::seed::Seed;
@@ -92,7 +92,7 @@ pub fn replay(args: &ReplayArgs, registry: &Registry, version: &str) -> Result<E
         AnyCase::Service(case) => {
             let references = &ReferenceCache::default();
             let case = &of_seed(scenario, case, id.seed, references);
-            match WorkloadSubject::of(scenario, case) {
+            match RecordedSubject::of(scenario, case) {
                 Some(subject) => workload(args, &subject, id),
                 None => service(args, &ServiceSubject { scenario, case, references }, id),
             }
@@ -204,7 +204,7 @@ fn service(args: &ReplayArgs, subject: &ServiceSubject, id: RunId) -> Result<Exi
 
 /// The same for a run under a workload. A run in real time gets the same faults, but may end
 /// differently.
-fn workload(args: &ReplayArgs, subject: &WorkloadSubject, id: RunId) -> Result<Exit, UsageError> {
+fn workload(args: &ReplayArgs, subject: &RecordedSubject, id: RunId) -> Result<Exit, UsageError> {
     let made = make_run(args, subject, id)?;
     let exit = exit(&made.run.record);
     let has_repeated = made.run.result.as_ref().is_ok_and(|run| run.usage.is_repeated);
@@ -216,13 +216,13 @@ fn workload(args: &ReplayArgs, subject: &WorkloadSubject, id: RunId) -> Result<E
 
 /// A run under a workload, with the folder of its files if it has one.
 struct MadeRun {
-    run: WorkloadRun,
+    run: RecordedRun,
     folder: Option<PathBuf>,
 }
 
 fn make_run(
     args: &ReplayArgs,
-    subject: &WorkloadSubject,
+    subject: &RecordedSubject,
     id: RunId,
 ) -> Result<MadeRun, UsageError> {
     if args.diagram.is_some() || args.stretch.is_some() {
@@ -240,7 +240,7 @@ fn make_run(
     Ok(MadeRun { run: run.expect("a run is missing only after an error"), folder })
 }
 
-fn print_run(args: &ReplayArgs, subject: &WorkloadSubject, made: MadeRun) -> Output {
+fn print_run(args: &ReplayArgs, subject: &RecordedSubject, made: MadeRun) -> Output {
     let MadeRun { mut run, folder } = made;
     let mut logs = run.result.iter().flat_map(|recorded| &recorded.logs);
     let merged = logs.find(|(name, _)| name == MERGED_LOG).map(|(_, log)| log);

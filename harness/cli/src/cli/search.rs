@@ -35,7 +35,7 @@ pub fn search(args: &SearchArgs, registry: &Registry) -> Result<Exit, UsageError
         )));
     }
     let mut cases = scenario.iter().flat_map(|scenario| scenario.every_case());
-    let has_history = cases.any(|case| case.has_workload());
+    let has_history = cases.any(|case| case.has_history());
     let until = Until::parse_for(&args.until.to_string(), has_history);
     if !has_history {
         complain(&bare_share_warning(&args.until.to_string()).unwrap_or_default());

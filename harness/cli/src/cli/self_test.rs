@@ -6,7 +6,7 @@ use aftermath_core::cluster::{Blindness, Control};
 use aftermath_record::words::clean;
 use aftermath_record::words::shown_case;
 use aftermath_runner::judge::record::RunId;
-use aftermath_runner::subject::workload::WorkloadSubject;
+use aftermath_runner::subject::recorded::RecordedSubject;
 use aftermath_scenario::config::{Scenario, ServiceCase};
 
 /// Runs the controls once for each distinct cluster and workload of the scenarios.
@@ -25,7 +25,7 @@ pub fn run(scenarios: &[Scenario]) -> Result<Exit, UsageError> {
     for scenario in scenarios {
         let mut tested: Vec<&ServiceCase> = Vec::new();
         for case in &scenario.services {
-            let Some(subject) = WorkloadSubject::of(scenario, case) else { continue };
+            let Some(subject) = RecordedSubject::of(scenario, case) else { continue };
             if tested.iter().any(|earlier| is_same_recipe(earlier, case)) {
                 continue;
             }

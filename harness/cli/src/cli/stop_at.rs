@@ -6,8 +6,8 @@ use aftermath_core::stopped::{StopOutcome, StoppedHost, StoppedProcess};
 use aftermath_runner::judge::record::RunId;
 use aftermath_runner::subject::Subject;
 use aftermath_runner::subject::generated::of_seed;
+use aftermath_runner::subject::recorded::RecordedSubject;
 use aftermath_runner::subject::references::ReferenceCache;
-use aftermath_runner::subject::workload::WorkloadSubject;
 use aftermath_scenario::Secrets;
 use aftermath_scenario::config::{AnyCase, Scenario};
 use aftermath_systems::protocol::{Nanos, SECOND};
@@ -50,7 +50,7 @@ pub fn stop_at(
         }
     };
     let case = of_seed(scenario, case, id.seed, &ReferenceCache::default());
-    let subject = WorkloadSubject::of(scenario, &case).expect("a cluster has a workload");
+    let subject = RecordedSubject::of(scenario, &case).expect("real runs are recorded");
     subject.preflight(id).map_err(wrong)?;
     let secrets = subject.secrets();
     let outcome = subject.stop_at(id, at_ns);

@@ -23,7 +23,7 @@ use aftermath_runner::judge::record::{RunId, quote};
 use aftermath_runner::judge::signature::Signature;
 use aftermath_runner::plan::settled_service;
 use aftermath_runner::subject::Subject;
-use aftermath_runner::subject::workload::WorkloadSubject;
+use aftermath_runner::subject::recorded::RecordedSubject;
 use aftermath_scenario::config::{Scenario, ServiceCase};
 use aftermath_scenario::{ArchivedScenario, Heading, Secrets, load_file, write_archived};
 use std::fs;
@@ -144,7 +144,7 @@ pub fn pack(packing: &Packing) -> Result<Packed, PackError> {
     };
     let mut repeated = run_trial(Some(disks))?;
     // Copying disks makes an application's outputs be polled once more. The receiver copies none.
-    if packing.case.config.cluster().is_some_and(|spec| spec.application.is_some()) {
+    if packing.case.config.application().is_some() {
         repeated = run_trial(None)?;
     }
     let shown = Signature::of(&repeated.record).expect("the trial is broken");
@@ -190,7 +190,7 @@ fn run(
     archiving: Archiving,
 ) -> Result<MadeRun, String> {
     let case = with_archiving(case, &scenario.registry, archiving);
-    let subject = WorkloadSubject::of(scenario, &case).expect("a cluster has a workload");
+    let subject = RecordedSubject::of(scenario, &case).expect("real runs are recorded");
     subject.preflight(id).map_err(|why| why.to_string())?;
     let run = subject.run_with_history(id, None);
     if let Some(why) = run.obstacle() {

@@ -33,7 +33,7 @@ pub fn delay_faults(scenario: &mut Scenario, row: &Row) -> Result<Nanos, &'stati
         if case.draws.is_some() || config.swarm.is_some() {
             return Err(DRAWN);
         }
-        if config.cluster().is_some_and(|spec| spec.application.is_some()) {
+        if config.application().is_some() {
             return Err("the inputs of an application have fixed times");
         }
         if config.workload().is_some() {

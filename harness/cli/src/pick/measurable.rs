@@ -6,7 +6,7 @@ use aftermath_scenario::config::{AnyCase, Case};
 
 /// Whether a case is that of an application.
 pub fn is_application(case: AnyCase) -> bool {
-    case.cluster().is_some_and(|spec| spec.application.is_some())
+    case.application().is_some()
 }
 
 /// Why no run of `case` has a value of `quantity`, and what to do. `None` if a run can have one.
@@ -17,7 +17,7 @@ pub fn why_unmeasurable(quantity: Quantity, case: AnyCase) -> Option<&'static st
     if quantity.is_application_only() {
         return Some("only an application measures it; choose another");
     }
-    if case.has_workload() {
+    if case.has_history() {
         let why = "a `[workload]` does not measure it; use `network`, `latency`, `recovery` or \
                    `downtime`";
         return (!quantity.fits_histories()).then_some(why);

@@ -264,7 +264,7 @@ impl Block<'_> {
     /// The same, but faster for a step of a stepped fault if that is given.
     pub fn timeline_of_step(&self, id: RunId, step: Option<Step>) -> Option<Timeline> {
         // A workload has none, and drawing the faults of its swarm would cost two runs.
-        if self.case.has_workload() {
+        if self.case.has_history() {
             return None;
         }
         timeline(self.scenario, self.case, id, step)
@@ -459,7 +459,7 @@ impl Unit<'_> {
             }
         }
         with_sharing(scenario, case, (self.seed, worlds), references, |subject| {
-            let run = |id| match (subject.as_workload(), real) {
+            let run = |id| match (subject.as_recorded(), real) {
                 (Some(workload), Some(real)) => Some(workload.judged(real.run(workload, id)?)),
                 (Some(workload), None) => Some(workload.judged(workload.run_and_confirm(id, None))),
                 (None, _) => subject.run_unless(id, &INTERRUPTED),

@@ -10,7 +10,7 @@ use super::real_runs::RealRuns;
 use crate::judge::record::{RunId, line_about};
 use crate::judge::signature::Signature;
 use crate::subject::generated::{NO_NODES, with_faults};
-use crate::subject::workload::WorkloadSubject;
+use crate::subject::recorded::RecordedSubject;
 use crate::subject::{Cleared, JudgedRun, Subject};
 use aftermath_core::cluster::ClusterSpec;
 use aftermath_core::hosts::RunError;
@@ -222,17 +222,15 @@ impl<'a> ClusterSearch<'a> {
         if let Some(spec) = case.config.cluster_mut() {
             spec.observes_steps = true;
         }
-        if let Some(workload) = case.config.workload_mut()
-            && self.spec.application.is_none()
-        {
+        if let Some(workload) = case.config.workload_mut() {
             workload.bursts.extend(schedule.map(Schedule::bursts).unwrap_or_default());
             workload.overlap_ppm.get_or_insert(OVERLAP_PPM);
         }
         case
     }
 
-    fn subject<'b>(&'b self, case: &'b ServiceCase) -> WorkloadSubject<'b> {
-        WorkloadSubject::of(self.scenario, case).expect("every cluster has a workload")
+    fn subject<'b>(&'b self, case: &'b ServiceCase) -> RecordedSubject<'b> {
+        RecordedSubject::of(self.scenario, case).expect("real runs are recorded")
     }
 
     fn state(&self) -> MutexGuard<'_, State> {

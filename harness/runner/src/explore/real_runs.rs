@@ -4,7 +4,7 @@
 use crate::judge::record::{RunId, demand_of, path_word};
 use crate::plan::settled_service;
 use crate::subject::masking::mask_file;
-use crate::subject::workload::{WorkloadRun, WorkloadSubject};
+use crate::subject::recorded::{RecordedRun, RecordedSubject};
 use aftermath_core::check::write_json_lines;
 use aftermath_core::cluster::ClusterSpec;
 use aftermath_core::computing::CHARGES_FILE;
@@ -70,28 +70,28 @@ impl RealRuns {
     }
 
     /// The folder of a run, if it is written.
-    pub fn folder(&self, subject: &WorkloadSubject, id: RunId) -> Option<PathBuf> {
+    pub fn folder(&self, subject: &RecordedSubject, id: RunId) -> Option<PathBuf> {
         let out = self.out.as_ref().filter(|_| !subject.capabilities().is_simulated())?;
         Some(out.join(run_folder(subject, id)))
     }
 
     /// The folder of a run as its record names it, relative to the report.
-    pub fn relative_folder(&self, subject: &WorkloadSubject, id: RunId) -> Option<String> {
+    pub fn relative_folder(&self, subject: &RecordedSubject, id: RunId) -> Option<String> {
         self.out.as_ref().map(|_| run_folder(subject, id))
     }
 
     /// Writes the files of a run. If that fails, [`RealRuns::errors`] says so.
-    pub fn keep(&self, subject: &WorkloadSubject, id: RunId, run: &WorkloadRun) {
+    pub fn keep(&self, subject: &RecordedSubject, id: RunId, run: &RecordedRun) {
         self.write_in(subject, id, |folder| write(folder, subject, run, Origin::Seed));
     }
 
     /// Adds a file to the folder of a run that has been written.
-    pub(super) fn add_file(&self, subject: &WorkloadSubject, id: RunId, name: &str, text: &str) {
+    pub(super) fn add_file(&self, subject: &RecordedSubject, id: RunId, name: &str, text: &str) {
         self.write_in(subject, id, |folder| write_whole(&folder.join(name), text));
     }
 
     /// Replaces the record of a run that has been written.
-    pub(super) fn rewrite_record(&self, subject: &WorkloadSubject, record: &Record) {
+    pub(super) fn rewrite_record(&self, subject: &RecordedSubject, record: &Record) {
         let id = RunId { seed: record.run.seed, stratum: record.run.stratum };
         self.add_file(subject, id, RECORD_FILE, &jsonl(slice::from_ref(record)));
     }
@@ -106,13 +106,13 @@ impl RealRuns {
     }
 
     /// A file in the folder of a run, if it can be read.
-    pub(super) fn read(&self, subject: &WorkloadSubject, id: RunId, name: &str) -> Option<String> {
+    pub(super) fn read(&self, subject: &RecordedSubject, id: RunId, name: &str) -> Option<String> {
         fs::read_to_string(self.folder(subject, id)?.join(name)).ok()
     }
 
     fn write_in(
         &self,
-        subject: &WorkloadSubject,
+        subject: &RecordedSubject,
         id: RunId,
         write: impl FnOnce(&Path) -> io::Result<()>,
     ) {
@@ -126,25 +126,25 @@ impl RealRuns {
 
     /// Makes a run and writes its files. Returns `None` if its case cannot be set up, which gets no
     /// verdict but an entry in [`RealRuns::errors`]. A simulated run is only made.
-    pub fn run(&self, subject: &WorkloadSubject, id: RunId) -> Option<WorkloadRun> {
+    pub fn run(&self, subject: &RecordedSubject, id: RunId) -> Option<RecordedRun> {
         self.run_from(Origin::Seed, subject, id)
     }
 
     /// The same for a run of an aimed search, or a step of a fault. Its record names its own scenario for a replay.
     pub(super) fn run_of_search(
         &self,
-        subject: &WorkloadSubject,
+        subject: &RecordedSubject,
         id: RunId,
-    ) -> Option<WorkloadRun> {
+    ) -> Option<RecordedRun> {
         self.run_from(Origin::Search, subject, id)
     }
 
     fn run_from(
         &self,
         origin: Origin,
-        subject: &WorkloadSubject,
+        subject: &RecordedSubject,
         id: RunId,
-    ) -> Option<WorkloadRun> {
+    ) -> Option<RecordedRun> {
         if subject.capabilities().is_simulated() {
             return Some(subject.run_with_history(id, None));
         }
@@ -220,7 +220,7 @@ impl RealRuns {
 
 impl State {
     /// Whether a case is given up, because its set-up or the same one of another case has failed.
-    fn skips(&mut self, case: &str, subject: &WorkloadSubject) -> bool {
+    fn skips(&mut self, case: &str, subject: &RecordedSubject) -> bool {
         if self.failures.iter().any(|failure| failure.case == case) {
             return true;
         }
@@ -238,8 +238,8 @@ impl State {
 /// Replaces the files of a run. The record comes last, so a folder that has one is complete.
 fn write(
     folder: &Path,
-    subject: &WorkloadSubject,
-    run: &WorkloadRun,
+    subject: &RecordedSubject,
+    run: &RecordedRun,
     origin: Origin,
 ) -> io::Result<()> {
     let record = folder.join(RECORD_FILE);
@@ -267,7 +267,7 @@ fn write(
 }
 
 /// A scenario that has the faults of one run written out.
-fn scenario(directory: &Path, subject: &WorkloadSubject, record: &Record) -> String {
+fn scenario(directory: &Path, subject: &RecordedSubject, record: &Record) -> String {
     let mut config = subject.case.config.clone();
     let seed = subject.seed_of(record.run.seed);
     config.faults = settled_service(&config, Seed(seed), record.run.stratum.unwrap_or(0));
@@ -277,7 +277,7 @@ fn scenario(directory: &Path, subject: &WorkloadSubject, record: &Record) -> Str
 }
 
 /// `runs/SCENARIO/CASE`.
-fn case_folder(subject: &WorkloadSubject) -> String {
+fn case_folder(subject: &RecordedSubject) -> String {
     let scenario = file_name(&subject.scenario.name);
     let case = file_name(&subject.case.name);
     match subject.case.config.variant {
@@ -287,7 +287,7 @@ fn case_folder(subject: &WorkloadSubject) -> String {
 }
 
 /// `runs/SCENARIO/CASE/SEED`, with `-STRATUM` in a stratified case.
-fn run_folder(subject: &WorkloadSubject, id: RunId) -> String {
+fn run_folder(subject: &RecordedSubject, id: RunId) -> String {
     let stratum = id.stratum.map_or(String::new(), |stratum| format!("-{stratum}"));
     format!("{}/{}{stratum}", case_folder(subject), id.seed)
 }

@@ -109,7 +109,7 @@ pub(super) fn describe(config: &ServiceConfig, run: &JudgedRun) -> Description {
     let noun = if config.workload().is_some() { "operation" } else { "input" };
     let inputs = plural(run.size.tuples, noun);
     let setting = vec![
-        if let Some(application) = config.cluster().and_then(|spec| spec.application.as_ref()) {
+        if let Some(application) = config.application() {
             let inputs = plural(application.messages.len() as u64, "input");
             format!("The application runs in virtual time, with {inputs}.")
         } else if config.cluster().is_some() {

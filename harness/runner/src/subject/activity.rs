@@ -1,9 +1,9 @@
 //! Looks at one run of a service in detail: its hosts, its packets and its points. Swarms take
 //! their targets from that, sweeps their crash points, and diagrams their messages.
 
+use super::recorded::RecordedSubject;
 use super::references::ReferenceCache;
 use super::service::ServiceSubject;
-use super::workload::WorkloadSubject;
 use crate::judge::record::RunId;
 use crate::plan::swarm::hosts::Topology;
 use aftermath_core::cluster::LEADER;
@@ -90,7 +90,7 @@ fn request(
     references: &ReferenceCache,
 ) -> Request {
     let id = RunId { seed, stratum: None };
-    if let Some(subject) = WorkloadSubject::of(scenario, case) {
+    if let Some(subject) = RecordedSubject::of(scenario, case) {
         return Request::Workload(subject.plan(id));
     }
     let subject = ServiceSubject { scenario, case, references };

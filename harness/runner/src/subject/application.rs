@@ -1,68 +1,57 @@
 //! Makes a run of an application together with the reference runs that it is judged by.
 
-use crate::judge::history::HistoryRun;
-use crate::judge::record::RunId;
-use aftermath_application::plan::{ReferenceVariation, complete, reference};
+use super::kind::RecordedKind;
+use aftermath_application::plan::{ReferenceVariation, application_run, reference};
 use aftermath_application::{ApplicationRun, ExpectedOutputs, discovered_outputs, record};
 use aftermath_core::application::cells::{CALL_NUMBER, FILE};
 use aftermath_core::application::{Application, Row};
 use aftermath_core::cluster::ClusterSpec;
 use aftermath_core::computing::Charging;
 use aftermath_core::hosts::RunError;
+use aftermath_core::seed::Seed;
 use aftermath_core::workload::{Recorded, WorkloadPlan};
+use aftermath_judge::history::HistoryRun;
+use aftermath_judge::record::RunId;
 use aftermath_record::record::Record;
 use aftermath_scenario::config::{Scenario, ServiceCase};
 use std::sync::Arc;
 
 /// A case that has inputs and outputs.
 #[derive(Clone, Copy)]
-pub struct ApplicationCase<'a> {
+pub struct ApplicationSubject<'a> {
     scenario: &'a Scenario,
     case: &'a ServiceCase,
     spec: &'a ClusterSpec,
     application: &'a Application,
 }
 
-impl<'a> ApplicationCase<'a> {
-    /// `None` if the case is no application.
-    pub fn of(scenario: &'a Scenario, case: &'a ServiceCase) -> Option<ApplicationCase<'a>> {
-        let spec = case.config.cluster()?;
-        Some(ApplicationCase { scenario, case, spec, application: spec.application.as_ref()? })
+impl RecordedKind for ApplicationSubject<'_> {
+    fn plan(&self, seed: Seed, stratum: u32) -> WorkloadPlan {
+        application_run(&self.case.config, seed, stratum).expect("`of` has checked the kind")
     }
 
-    /// Adds the inputs to the plan of a run.
-    pub fn complete(&self, plan: &mut WorkloadPlan) {
-        complete(plan, self.spec, self.application);
-    }
-
-    /// Makes the plain reference run, in which whatever fails is a mistake in the scenario.
-    ///
-    /// # Errors
-    /// Returns the cause, with the end of the log.
-    pub fn try_without_faults(&self, plan: &WorkloadPlan) -> Result<(), String> {
+    fn try_without_faults(&self, plan: &WorkloadPlan) -> Result<(), String> {
         self.reference(&self.with_outputs(plan)?, &ReferenceVariation::Plain).map(drop)
     }
 
-    /// The plan with what the reference runs have shown, if they have a result.
-    pub fn informed(&self, plan: &WorkloadPlan) -> WorkloadPlan {
-        let (mut plan, expectation) = self.expectation(plan);
+    fn informed(&self, plan: WorkloadPlan) -> WorkloadPlan {
+        let (mut plan, expectation) = self.expectation(&plan);
         if let Ok(expectation) = expectation {
             expectation.inform(&mut plan);
         }
         plan
     }
 
-    /// Makes a run and judges it. `folder` is where its files will be, relative to the report.
-    pub fn run(
+    fn run(
         &self,
         plan: &WorkloadPlan,
         id: RunId,
         folder: Option<String>,
     ) -> (Record, Result<Recorded, RunError>) {
-        let ApplicationCase { scenario, case, .. } = *self;
+        let ApplicationSubject { scenario, case, .. } = *self;
         let (plan, expectation) = &self.expectation(plan);
         let spec = &*self.spec.for_plan(plan.application.as_ref());
-        let application = spec.application.as_ref().expect("it is an application");
+        let application = self.with_outputs_of(spec);
         let mut informed = plan.clone();
         let mut result = match expectation {
             Ok(expectation) => {
@@ -81,6 +70,19 @@ impl<'a> ApplicationCase<'a> {
         }
         (record, result)
     }
+}
+
+impl<'a> ApplicationSubject<'a> {
+    /// `None` if the case is no application.
+    pub fn of(scenario: &'a Scenario, case: &'a ServiceCase) -> Option<ApplicationSubject<'a>> {
+        let spec = case.config.cluster()?;
+        Some(ApplicationSubject { scenario, case, spec, application: spec.application.as_ref()? })
+    }
+
+    /// The application as the cluster of one plan has it, which may be with discovered outputs.
+    fn with_outputs_of<'s>(&'s self, spec: &'s ClusterSpec) -> &'s Application {
+        spec.application.as_ref().unwrap_or(self.application)
+    }
 
     /// The plan with the outputs that a run discovers, if the scenario has none.
     fn with_outputs(&self, plan: &WorkloadPlan) -> Result<WorkloadPlan, String> {
@@ -88,7 +90,7 @@ impl<'a> ApplicationCase<'a> {
         if self.application.outputs.is_empty() {
             let outputs =
                 discovered_outputs(&*self.reference(&plan, &ReferenceVariation::Discovery)?)?;
-            let own = plan.application.as_mut().expect("it is the plan of an application");
+            let own = plan.application.get_or_insert_default();
             own.goals = vec![None; outputs.len()];
             own.discovered = outputs;
         }
@@ -102,7 +104,7 @@ impl<'a> ApplicationCase<'a> {
             Err(why) => return (plan.clone(), Err(why)),
         };
         let spec = self.spec.for_plan(plan.application.as_ref());
-        let application = spec.application.as_ref().expect("it is an application");
+        let application = self.with_outputs_of(&spec);
         let expectation =
             ExpectedOutputs::new(application, &|variation| self.reference(&plan, variation));
         (plan, expectation)

@@ -3,22 +3,25 @@
 //! | subject | judged by | file |
 //! |---|---|---|
 //! | a service or an engine with inputs | its reference run | [`service`] |
-//! | a service or a cluster under a workload | its history | [`workload`] |
-//! | an application, which is a cluster with inputs and outputs | its reference runs | [`workload`], with `application.rs` |
+//! | a service or a cluster under a workload | its history | [`recorded`], with [`workload`] |
+//! | an application | its reference runs | [`recorded`], with `application.rs` |
 //! | a recovery strategy | its reference run | `dataflow/subject.rs` |
 //! | a recovery strategy with a stepped fault | a reference run for each step | `dataflow/stepping/` |
 //!
-//! `explore/choice.rs` chooses the subject of any case, and [`of_service`] between the first two.
+//! `explore/choice.rs` chooses the subject of any case, and [`of_service`] among the first three.
 
 pub mod activity;
+#[cfg(feature = "applications")]
 mod application;
 mod cause;
 mod difference;
 pub mod generated;
+mod kind;
 mod liveness;
 pub mod masking;
 mod outliving;
 mod preflight;
+pub mod recorded;
 pub mod references;
 pub mod service;
 mod service_trace;
@@ -32,11 +35,11 @@ use aftermath_record::timeline::Timeline;
 use aftermath_scenario::Heading;
 use aftermath_scenario::config::{Scenario, ServiceCase};
 use aftermath_systems::protocol::Nanos;
+use recorded::RecordedSubject;
 use references::ReferenceCache;
 use service::ServiceSubject;
 use std::ops::Range;
 use std::sync::atomic::AtomicBool;
-use workload::WorkloadSubject;
 
 /// A case whose settings are drawn, with the means to run and judge it.
 pub trait Subject {
@@ -69,7 +72,7 @@ pub trait Subject {
     fn to_toml(&self, heading: &Heading) -> String;
 
     /// The subject itself, if its runs have histories and logs that a caller can store.
-    fn as_workload(&self) -> Option<&WorkloadSubject<'_>> {
+    fn as_recorded(&self) -> Option<&RecordedSubject<'_>> {
         None
     }
 }
@@ -82,14 +85,14 @@ pub enum Cleared {
     ThisSeed,
 }
 
-/// The subject of a case of a service, an engine or a cluster. What its seed draws must be written
+/// The subject of a case of a service, an engine, a cluster or an application. What its seed draws must be written
 /// out, as [`generated::of_seed`] does.
 pub fn of_service<'a>(
     scenario: &'a Scenario,
     case: &'a ServiceCase,
     references: &'a ReferenceCache,
 ) -> Box<dyn Subject + 'a> {
-    match WorkloadSubject::of(scenario, case) {
+    match RecordedSubject::of(scenario, case) {
         Some(subject) => Box::new(subject),
         None => Box::new(ServiceSubject { scenario, case, references }),
     }

@@ -17,7 +17,7 @@ pub fn require_faults(backend: Capabilities, faults: &[HostFault]) -> Result<(),
 pub fn located(scenario: &Scenario, case: &ServiceCase, seed: u64, why: &RunError) -> RunError {
     let path = &scenario.path;
     let name = &case.name;
-    if case.config.cluster().is_some_and(|spec| spec.application.is_some()) {
+    if case.config.application().is_some() {
         // An application has one variant, and its reference run is the same for every seed.
         return format!("{path}: case \"{name}\": {why}").into();
     }

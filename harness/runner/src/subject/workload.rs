@@ -1,181 +1,57 @@
 //! A cluster or a service under a workload. A run is judged by its history, so there is no
-//! reference run. An application is run in the same way, and has reference runs.
+//! reference run.
 
-use super::application::ApplicationCase;
-use super::cause;
+use super::kind::RecordedKind;
 use super::liveness::check_outage;
-use super::masking::mask_record;
 use super::outliving;
-use super::preflight::{located, require_faults};
-use super::{Cleared, JudgedRun, Size, Subject};
-use crate::judge::history::{HistoryRun, record};
-use crate::judge::record::RunId;
-use crate::judge::signature::Signature;
-use crate::plan::{WHOLE, workload_run};
-use aftermath_core::check::Operation;
 use aftermath_core::cluster::TARGET_WAIT_NS;
-use aftermath_core::computing::Charging;
-use aftermath_core::hosts::{Capabilities, HostAt, InjectedFault, LeftOut, Request, RunError};
+use aftermath_core::hosts::{HostAt, InjectedFault, LeftOut, RunError};
 use aftermath_core::seed::Seed;
-use aftermath_core::sorting::sort_by_key;
-use aftermath_core::stopped::StopOutcome;
 use aftermath_core::workload::{Recorded, Workload, WorkloadPlan};
+use aftermath_judge::history::{HistoryRun, record};
+use aftermath_judge::plan::workload_run;
+use aftermath_judge::record::RunId;
 use aftermath_record::record::Record;
-use aftermath_record::timeline::Timeline;
 use aftermath_scenario::config::{Scenario, ServiceCase};
-use aftermath_scenario::{Heading, Secrets, write_service};
 use aftermath_systems::protocol::Nanos;
-use std::collections::BTreeSet;
-use std::ops::Range;
 
 /// A case that has a workload.
 #[derive(Clone, Copy)]
 pub struct WorkloadSubject<'a> {
-    pub scenario: &'a Scenario,
-    pub case: &'a ServiceCase,
+    scenario: &'a Scenario,
+    case: &'a ServiceCase,
     workload: &'a Workload,
-    /// Whether its runs list all their points even if no fault waits for one.
-    lists_points: bool,
-    /// Whether its runs list all their points and log lines, and otherwise stay as they are.
-    observes_points: bool,
-    /// The seed that its runs have in place of their own.
-    replayed_seed: Option<u64>,
-    /// A broken run with one of these signatures is not made a second time.
-    known_signatures: Option<&'a BTreeSet<String>>,
 }
 
-/// A judged run, with everything that the backend observed.
-pub struct WorkloadRun {
-    pub record: Record,
-    pub result: Result<Recorded, RunError>,
-}
-
-impl Subject for WorkloadSubject<'_> {
-    fn preflight(&self, id: RunId) -> Result<Cleared, RunError> {
-        let checked = self.try_plan(&self.plan(id));
-        checked.map_err(|why| located(self.scenario, self.case, id.seed, &why))?;
-        Ok(Cleared::AllSeeds)
+impl RecordedKind for WorkloadSubject<'_> {
+    fn plan(&self, seed: Seed, stratum: u32) -> WorkloadPlan {
+        workload_run(&self.case.config, self.workload, seed, stratum)
     }
 
-    fn run(&self, id: RunId) -> JudgedRun {
-        self.judged(self.run_with_history(id, None))
-    }
-
-    fn trace(&self, id: RunId) -> Result<(String, String), RunError> {
-        let run = self.run_with_history(id, None);
-        let events = run.trace(&WHOLE);
-        run.result.map(|_| (run.record.trace_hash, events))
-    }
-
-    /// The record has all that reports draw.
-    fn timeline(&self, _id: RunId, _stretch: Option<&Range<Nanos>>) -> Option<Timeline> {
-        None
-    }
-
-    fn to_toml(&self, heading: &Heading) -> String {
-        write_service(heading, &self.case.config)
-    }
-
-    fn as_workload(&self) -> Option<&WorkloadSubject<'_>> {
-        Some(self)
+    fn run(
+        &self,
+        plan: &WorkloadPlan,
+        id: RunId,
+        folder: Option<String>,
+    ) -> (Record, Result<Recorded, RunError>) {
+        let WorkloadSubject { scenario, case, .. } = *self;
+        let hosts = &*case.config.service.hosts;
+        let mut result = hosts.record(plan);
+        if let Ok(recorded) = &mut result {
+            check_outage(hosts, plan, recorded);
+            let outliving = outliving::with_workload(&case.config, plan, &recorded.faults);
+            recorded.doubts.extend(outliving);
+            recorded.add_charges_file(&[]);
+        }
+        let plan = &self.as_judged(plan, &result);
+        (record(&HistoryRun { scenario, case, plan, result: &result, folder }, id), result)
     }
 }
 
 impl<'a> WorkloadSubject<'a> {
-    /// The subject of a case; `None` if the case has an input instead of a workload.
+    /// Returns `None` if the case has no workload.
     pub fn of(scenario: &'a Scenario, case: &'a ServiceCase) -> Option<WorkloadSubject<'a>> {
-        let workload = case.config.workload()?;
-        Some(WorkloadSubject {
-            scenario,
-            case,
-            workload,
-            lists_points: false,
-            observes_points: false,
-            replayed_seed: None,
-            known_signatures: None,
-        })
-    }
-
-    /// The same case with runs that list all their points, if it is a deterministic cluster. They
-    /// are also ready for a fault at any step, which changes a run that has no such fault.
-    #[must_use]
-    pub fn listing_points(self) -> WorkloadSubject<'a> {
-        WorkloadSubject { lists_points: true, ..self }
-    }
-
-    /// The same case with runs that list all their points and log lines, if it is a deterministic
-    /// cluster. Each run has the same history and trace hash as without that.
-    #[must_use]
-    pub fn observing_points(self) -> WorkloadSubject<'a> {
-        WorkloadSubject { observes_points: true, ..self }
-    }
-
-    /// The same case for one run of an aimed search, which may start as the run of another seed did.
-    #[must_use]
-    pub(crate) fn in_search(
-        self,
-        replayed_seed: Option<u64>,
-        known_signatures: &'a BTreeSet<String>,
-    ) -> WorkloadSubject<'a> {
-        WorkloadSubject { replayed_seed, known_signatures: Some(known_signatures), ..self }
-    }
-
-    /// The seed from which the run with this seed draws.
-    pub(crate) fn seed_of(&self, seed: u64) -> u64 {
-        self.replayed_seed.unwrap_or(seed)
-    }
-
-    /// What the files and errors of its runs must not show.
-    pub fn secrets(&self) -> Secrets {
-        Secrets::of_case(&self.case.config).unwrap_or_default()
-    }
-
-    fn application(&self) -> Option<ApplicationCase<'a>> {
-        ApplicationCase::of(self.scenario, self.case)
-    }
-
-    pub fn capabilities(&self) -> Capabilities {
-        self.case.config.service.hosts.capabilities()
-    }
-
-    pub fn plan(&self, id: RunId) -> WorkloadPlan {
-        let stratum = id.stratum.unwrap_or(0);
-        let mut plan =
-            workload_run(&self.case.config, self.workload, Seed(self.seed_of(id.seed)), stratum);
-        if let Some(application) = self.application() {
-            application.complete(&mut plan);
-        }
-        plan.follows_steps |= self.lists_points;
-        plan.observes_points = self.observes_points;
-        plan
-    }
-
-    /// Makes a run and judges it. `folder` is where its files will be, relative to the report.
-    pub fn run_with_history(&self, id: RunId, folder: Option<String>) -> WorkloadRun {
-        let WorkloadSubject { scenario, case, .. } = *self;
-        let plan = &self.plan(id);
-        let (mut record, result) = match self.application() {
-            Some(application) => application.run(plan, id, folder),
-            None => {
-                let hosts = &*case.config.service.hosts;
-                let mut result = hosts.record(plan);
-                if let Ok(recorded) = &mut result {
-                    check_outage(hosts, plan, recorded);
-                    let outliving = outliving::with_workload(&case.config, plan, &recorded.faults);
-                    recorded.doubts.extend(outliving);
-                    recorded.add_charges_file(&[]);
-                }
-                let plan = &self.as_judged(plan, &result);
-                (record(&HistoryRun { scenario, case, plan, result: &result, folder }, id), result)
-            }
-        };
-        if let Ok(recorded) = &result {
-            cause::explain(&mut record, recorded, &self.secrets());
-        }
-        if let Some(secrets) = Secrets::of_case(&case.config) {
-            mask_record(&secrets, &mut record);
-        }
-        WorkloadRun { record, result }
+        Some(WorkloadSubject { scenario, case, workload: case.config.workload()? })
     }
 
     /// A swarm may aim at the leader while its other faults leave none. Nobody has asked for such a
@@ -192,121 +68,12 @@ impl<'a> WorkloadSubject<'a> {
         }
         plan
     }
-
-    /// The same, but a broken run of a deterministic cluster is made again, to record whether it
-    /// repeated. The verdict stays, because the first history is evidence either way.
-    pub(crate) fn run_and_confirm(&self, id: RunId, folder: Option<String>) -> WorkloadRun {
-        let mut run = self.run_with_history(id, folder);
-        let capabilities = self.capabilities();
-        if capabilities.deterministic
-            && !capabilities.is_simulated()
-            && let Some(signature) = Signature::of(&run.record)
-            && self.known_signatures.is_none_or(|known| !known.contains(&signature.to_string()))
-            && let (Ok(first), Some(history)) = (&run.result, &mut run.record.history)
-        {
-            let plan = self.plan(id);
-            let mut plan =
-                self.application().map_or(plan.clone(), |application| application.informed(&plan));
-            plan.charging = Charging::Like(first.usage.charges.clone());
-            let second = self.case.config.service.hosts.record(&plan);
-            let is_same =
-                |second: Recorded| second.hash == first.hash && second.history == first.history;
-            history.repeated = Some(second.is_ok_and(is_same));
-        }
-        run
-    }
-
-    /// Makes the run of a deterministic cluster until an instant, and keeps it as it is then.
-    ///
-    /// # Errors
-    /// If the run fails before that instant.
-    pub fn stop_at(&self, id: RunId, at_ns: Nanos) -> Result<StopOutcome, RunError> {
-        let plan = self.plan(id);
-        let plan =
-            self.application().map_or(plan.clone(), |application| application.informed(&plan));
-        self.case.config.service.hosts.stop_at(&plan, at_ns)
-    }
-
-    /// The record and the size of a run, without its history.
-    pub fn judged(&self, WorkloadRun { record, result }: WorkloadRun) -> JudgedRun {
-        let run = result.unwrap_or_default();
-        let size = Size {
-            faults: self.case.config.faults.len() as u64,
-            tuples: run.history.len() as u64,
-            keys: None,
-            operators: 0,
-            machines: (run.nodes.len() + run.clients.len()) as u64,
-            length_ns: record.length_ns,
-        };
-        JudgedRun { record, size, difference: None, timeline: None }
-    }
-
-    /// Checks that the backend supports the plan. A simulated backend also makes the run twice.
-    fn try_plan(&self, plan: &WorkloadPlan) -> Result<(), RunError> {
-        let hosts = &self.case.config.service.hosts;
-        let capabilities = self.capabilities();
-        require_faults(capabilities, &plan.faults)?;
-        hosts.check(&Request::Workload(plan.clone()))?;
-        if let Some(application) = self.application() {
-            application.try_without_faults(plan).map_err(|why| self.secrets().mask(&why))?;
-        }
-        if !capabilities.is_simulated() {
-            return Ok(());
-        }
-        let first = hosts.record(plan)?;
-        if let Some(why) = first.impossible {
-            return Err(why.into());
-        }
-        let second = hosts.record(plan)?;
-        if first == second { Ok(()) } else { Err(difference(&first, &second).into()) }
-    }
-}
-
-impl WorkloadRun {
-    /// Why the run could not be set up or observed; `None` if it was.
-    pub fn obstacle(&self) -> Option<String> {
-        match &self.result {
-            Ok(recorded) => recorded.impossible.clone(),
-            Err(why) => Some(why.to_string()),
-        }
-    }
-
-    /// The faults, events and operations that start in a time range, one a line.
-    pub fn trace(&self, range: &Range<Nanos>) -> String {
-        let Ok(run) = &self.result else { return String::new() };
-        let mut lines: Vec<(Nanos, String)> = Vec::new();
-        for fault in &run.faults {
-            let Some(at) = fault.at else { continue };
-            lines.push((at, format!("the fault on {} starts", fault.place)));
-            lines.push((fault.until, format!("the fault on {} heals", fault.place)));
-        }
-        let events = run.events.iter();
-        lines.extend(events.map(|event| (event.at_ns, format!("{} {}", event.node, event.what))));
-        lines.extend(run.history.iter().map(|op| (op.invoked_ns, operation(run, op))));
-        lines.retain(|(at, _)| range.contains(at));
-        sort_by_key(&mut lines, |(at, _)| *at);
-        lines.iter().map(|(at, line)| format!("{:>14.6} ms  {line}\n", *at as f64 / 1e6)).collect()
-    }
 }
 
 /// Whether one of these faults is on at a time, or has healed too recently for an election.
 fn is_disturbed(faults: &[InjectedFault], at_ns: Nanos) -> bool {
     let is_recent = |fault: &InjectedFault| at_ns <= fault.until + TARGET_WAIT_NS;
     faults.iter().any(|fault| fault.at.is_some_and(|start| start <= at_ns) && is_recent(fault))
-}
-
-fn operation(run: &Recorded, operation: &Operation) -> String {
-    let client = run.clients.get(operation.client as usize).map_or("?", |client| &client.name);
-    format!("{client}  {operation}")
-}
-
-/// Describes how two runs of one plan differ.
-fn difference(first: &Recorded, second: &Recorded) -> String {
-    let detail = super::difference::first_in_histories(&first.history, &second.history);
-    format!(
-        "two runs of one seed differ{detail}; the usual causes are threads, the system's clock or \
-         randomness, and state that outlives a run"
-    )
 }
 
 #[cfg(test)]

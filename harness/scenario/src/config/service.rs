@@ -3,6 +3,7 @@
 use super::{Case, Draws, Engine, Expect, FaultConfig, InputConfig, Kept, Pace, Quantity, Swarm};
 use crate::system::System;
 use crate::values::Time;
+use aftermath_core::application::Application;
 use aftermath_core::claims::Claims;
 use aftermath_core::cluster::ClusterSpec;
 use aftermath_core::computing::EarlierCharges;
@@ -104,47 +105,107 @@ pub enum Kind {
     Service { workload: Option<Workload> },
     /// A message queue and its consumer.
     Engine(Engine),
-    /// Real processes: a cluster with its clients, or an application.
+    /// Real processes whose clients perform a workload. Its runs are judged by their history.
     Cluster { spec: Box<ClusterSpec>, source: Arc<ClusterSource>, workload: Workload },
+    /// Real processes with inputs and outputs, which `spec.application` describes. Its runs are
+    /// judged by runs without faults.
+    Application { spec: Box<ClusterSpec>, source: Arc<ClusterSource>, load: LoadTimes },
+}
+
+/// For how long faults can come in a run of a workload or of an application.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+pub struct LoadTimes {
+    /// The load lasts at least this long, ns.
+    pub length_ns: Nanos,
+    /// It continues this long after the last fault has healed, ns.
+    pub after_ns: Nanos,
+}
+
+impl Kind {
+    pub(crate) fn workload(&self) -> Option<&Workload> {
+        match self {
+            Kind::Service { workload } => workload.as_ref(),
+            Kind::Cluster { workload, .. } => Some(workload),
+            Kind::Engine(_) | Kind::Application { .. } => None,
+        }
+    }
+
+    pub(crate) fn load_times(&self) -> Option<LoadTimes> {
+        if let Kind::Application { load, .. } = self {
+            return Some(*load);
+        }
+        let &Workload { length_ns, after_ns, .. } = self.workload()?;
+        Some(LoadTimes { length_ns, after_ns })
+    }
 }
 
 impl ServiceConfig {
     pub fn engine(&self) -> Option<&Engine> {
         match &self.kind {
             Kind::Engine(engine) => Some(engine),
-            Kind::Service { .. } | Kind::Cluster { .. } => None,
+            Kind::Service { .. } | Kind::Cluster { .. } | Kind::Application { .. } => None,
         }
     }
 
+    /// The nodes of a cluster or of an application.
     pub fn cluster(&self) -> Option<&ClusterSpec> {
+        self.cluster_with_source().map(|(spec, _)| spec)
+    }
+
+    pub(crate) fn cluster_with_source(&self) -> Option<(&ClusterSpec, &ClusterSource)> {
         match &self.kind {
-            Kind::Cluster { spec, .. } => Some(spec),
+            Kind::Cluster { spec, source, .. } | Kind::Application { spec, source, .. } => {
+                Some((spec, source))
+            }
             Kind::Service { .. } | Kind::Engine(_) => None,
         }
     }
 
     pub fn cluster_mut(&mut self) -> Option<&mut ClusterSpec> {
         match &mut self.kind {
-            Kind::Cluster { spec, .. } => Some(spec),
+            Kind::Cluster { spec, .. } | Kind::Application { spec, .. } => Some(spec),
             Kind::Service { .. } | Kind::Engine(_) => None,
         }
     }
 
+    /// The inputs and outputs of an application.
+    pub fn application(&self) -> Option<&Application> {
+        self.cluster()?.application.as_ref()
+    }
+
     /// Set if runs are judged by their history. Then `input` is empty.
     pub fn workload(&self) -> Option<&Workload> {
-        match &self.kind {
-            Kind::Service { workload } => workload.as_ref(),
-            Kind::Engine(_) => None,
-            Kind::Cluster { workload, .. } => Some(workload),
-        }
+        self.kind.workload()
     }
 
     pub fn workload_mut(&mut self) -> Option<&mut Workload> {
         match &mut self.kind {
             Kind::Service { workload } => workload.as_mut(),
-            Kind::Engine(_) => None,
             Kind::Cluster { workload, .. } => Some(workload),
+            Kind::Engine(_) | Kind::Application { .. } => None,
         }
+    }
+
+    /// The times of a workload or of an application.
+    pub fn load_times(&self) -> Option<LoadTimes> {
+        self.kind.load_times()
+    }
+
+    /// Changes the [times](Self::load_times) of the load, if there is one.
+    pub fn change_load_times(&mut self, change: impl FnOnce(&mut LoadTimes)) {
+        let Some(mut times) = self.load_times() else { return };
+        change(&mut times);
+        if let Kind::Application { load, .. } = &mut self.kind {
+            *load = times;
+        } else if let Some(workload) = self.workload_mut() {
+            workload.length_ns = times.length_ns;
+            workload.after_ns = times.after_ns;
+        }
+    }
+
+    /// Whether its records have a history: it runs a workload, or is an application.
+    pub fn has_history(&self) -> bool {
+        self.load_times().is_some()
     }
 
     /// Changes its cluster, if it has one, together with the backend that runs it.
@@ -153,7 +214,7 @@ impl ServiceConfig {
         registry: &Registry,
         change: impl FnOnce(&mut ClusterSpec),
     ) {
-        if let (Kind::Cluster { spec, .. }, Some(backend)) = (&mut self.kind, registry.clusters()) {
+        if let (Some(spec), Some(backend)) = (self.cluster_mut(), registry.clusters()) {
             change(spec);
             self.service.hosts = backend(ClusterSpec::clone(spec));
         }
@@ -165,9 +226,9 @@ impl ServiceConfig {
             let messages = spec.application.iter_mut().flat_map(|it| &mut it.messages);
             messages.for_each(|message| message.due_ns += by_ns);
         });
-        let Kind::Cluster { spec, source, workload } = &mut self.kind else { return };
+        let Kind::Application { spec, source, load } = &mut self.kind else { return };
         let Some(application) = &spec.application else { return };
-        workload.length_ns += by_ns;
+        load.length_ns += by_ns;
         // The requests of a flow share their table, whose `start` is that of the first.
         for (number, input) in application.inputs.iter().enumerate().rev() {
             let first = application.messages.iter().find(|message| message.input == number);
@@ -260,9 +321,14 @@ impl<'a> AnyCase<'a> {
         Ok(())
     }
 
-    /// Whether it runs a workload, and so is judged by its history.
-    pub fn has_workload(self) -> bool {
-        matches!(self, AnyCase::Service(case) if case.config.workload().is_some())
+    /// See [`ServiceConfig::has_history`].
+    pub fn has_history(self) -> bool {
+        matches!(self, AnyCase::Service(case) if case.config.has_history())
+    }
+
+    /// The inputs and outputs of an application.
+    pub fn application(self) -> Option<&'a Application> {
+        self.cluster()?.application.as_ref()
     }
 
     pub fn expect(self) -> &'a Expect {

@@ -32,7 +32,7 @@ fn names(config: &ServiceConfig) -> BTreeMap<String, f64> {
         names.extend(value.map(|value| (name.to_string(), value)));
     };
     add("rate", Some(config.pace.rate_per_s()));
-    add("inputs", config.workload().is_none().then(|| config.input.tuples() as f64));
+    add("inputs", (!config.has_history()).then(|| config.input.tuples() as f64));
     add("latency", config.cluster().is_none().then(|| seconds(config.latency_ns)));
     add("patience", Some(seconds(config.patience_ns)));
     add("fault_for", config.faults.first().and_then(|fault| fault.for_ns).map(seconds));

@@ -11,6 +11,7 @@ use crate::sections::Network;
 use crate::settings::Settings;
 use crate::values::Positive;
 use crate::workload_sections::Client;
+use crate::workload_sections::Workload;
 use crate::{secret_references, system};
 use aftermath_core::application::CLIENT_SCRIPT;
 use aftermath_core::claims::Claims;
@@ -26,21 +27,29 @@ pub fn read(reader: &Reader, settings: &Settings) -> Option<ServiceConfig> {
     let file = secret_references::origin(settings.document, reader.recordings.folder());
     let mut source = ClusterSource { file, ..ClusterSource::default() };
     let spec = spec(reader, settings, is_application, &mut source);
-    let workload = if is_application {
-        let application = spec.as_ref().and_then(|spec| spec.application.as_ref());
-        application.map(|application| application::workload(settings, application))
+    let source = Arc::new(source);
+    let kind_and_claims = if is_application {
+        spec.clone().and_then(|spec| {
+            let (load, claims) = application::load(settings, spec.application.as_ref()?);
+            Some((Kind::Application { spec: Box::new(spec), source, load }, claims))
+        })
     } else {
         let clients = spec.as_ref().map_or(1, |spec| spec.client.count);
-        workload::read(settings, Claims::default(), clients)
+        let workload = workload::read(settings, Claims::default(), clients);
+        spec.clone().zip(workload).map(|(spec, (workload, claims))| {
+            (Kind::Cluster { spec: Box::new(spec), source, workload }, claims)
+        })
     };
     let faults = faults::read(settings, None, spec.as_ref(), None);
     let system = system::read(settings, true);
     let spec = spec?;
-    let (workload, claims) = workload?;
+    let (kind, claims) = kind_and_claims?;
     let client: Client = settings.read("client").unwrap_or_default();
-    let swarm = cluster_swarm(settings, &spec, workload.length_ns);
+    let swarm = cluster_swarm(settings, &spec, kind.load_times()?.length_ns);
+    // The instants of faults are drawn on the grid of this rate.
+    let rate_per_s = kind.workload().map_or(Workload::default().rate_per_s, |it| it.rate_per_s);
     Some(ServiceConfig {
-        service: nodes::entry(settings, reader, &spec, &workload)?,
+        service: nodes::entry(settings, reader, &spec, kind.workload())?,
         options: Default::default(),
         variant: None,
         claims,
@@ -52,10 +61,10 @@ pub fn read(reader: &Reader, settings: &Settings) -> Option<ServiceConfig> {
         latency_ns: Network::default().latency.ns(),
         input: NO_INPUT,
         kept: Kept::default(),
-        pace: Pace::per_s(workload.rate_per_s.into()),
+        pace: Pace::per_s(rate_per_s.into()),
         faults,
         swarm,
-        kind: Kind::Cluster { spec: Box::new(spec), source: Arc::new(source), workload },
+        kind,
         charges: Arc::default(),
         system,
     })

@@ -212,7 +212,7 @@ pub fn cases(
         if expect.bounds().any(|(quantity, _)| *quantity == Quantity::SplitBrain) {
             config.change_cluster(reader.registry, |spec| spec.needs_leaders = true);
         }
-        let unmeasured = expect.needs_history().filter(|_| config.workload().is_none());
+        let unmeasured = expect.needs_history().filter(|_| !config.has_history());
         for error in formula(&expect, subject, &config).into_iter().chain(unmeasured) {
             reader.errors.note(place, error);
         }

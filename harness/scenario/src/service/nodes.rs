@@ -103,9 +103,11 @@ pub fn entry(
     settings: &Settings,
     reader: &Reader,
     spec: &ClusterSpec,
-    workload: &Workload,
+    workload: Option<&Workload>,
 ) -> Option<ServiceEntry> {
-    if workload.single_leader && spec.roles.iter().all(|role| role.leads.is_none()) {
+    if workload.is_some_and(|it| it.single_leader)
+        && spec.roles.iter().all(|role| role.leads.is_none())
+    {
         let error = Problem::new("`single_leader` cannot be checked without a leader probe");
         let help = "add `leads` to [[nodes]]: a script that succeeds while the node leads";
         settings.key_error("workload.single_leader", error.help(help));
@@ -120,7 +122,7 @@ pub fn entry(
         return None;
     };
     Some(ServiceEntry {
-        name: if spec.application.is_some() { "application" } else { workload.model.name() },
+        name: workload.map_or("application", |workload| workload.model.name()),
         summary: "A cluster of real processes.",
         variants: &[],
         hosts: backend(spec.clone()),

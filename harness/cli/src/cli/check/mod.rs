@@ -56,7 +56,7 @@ pub fn check(args: &CheckArgs, registry: &Registry) -> Result<Exit, UsageError> 
     // Before hours of work, not after.
     let baseline = baseline(args, &whole);
     let mut baseline = baseline.map_err(|message| wrong(harmless(&message)))?;
-    if campaign.blocks().iter().any(|block| !block.case.has_workload()) {
+    if campaign.blocks().iter().any(|block| !block.case.has_history()) {
         let warnings = baseline.budgets.iter().filter_map(|it| bare_share_warning(&it.text));
         complain(&String::from_iter(warnings));
     }

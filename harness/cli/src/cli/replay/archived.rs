@@ -18,7 +18,7 @@ use aftermath_record::record::{Record, Status};
 use aftermath_record::words::{self, plural};
 use aftermath_runner::judge::record::{RunId, quote};
 use aftermath_runner::judge::signature::Signature;
-use aftermath_runner::subject::workload::WorkloadSubject;
+use aftermath_runner::subject::recorded::RecordedSubject;
 use aftermath_scenario::config::{Scenario, ServiceCase};
 use std::fs;
 use std::io::{self, IsTerminal};
@@ -82,7 +82,7 @@ pub fn replay(args: &ReplayArgs, registry: &Registry, version: &str) -> Result<E
         ..Archiving::default()
     };
     let case = &with_archiving(only_case(scenario).map_err(in_archive)?, registry, archiving);
-    let subject = WorkloadSubject::of(scenario, case).expect("a cluster has a workload");
+    let subject = RecordedSubject::of(scenario, case).expect("real runs are recorded");
     let id = RunId { seed: args.run.seed.unwrap_or(finding.record.run.seed), stratum: None };
     if let Some(at_ns) = args.stop.stop_at {
         return stop_at(scenario, case.into(), id, at_ns, args.stop.then.as_deref());
@@ -205,7 +205,7 @@ fn ask_for_trust(args: &ReplayArgs, folder: &Path) -> Result<(), UsageError> {
 /// so the next seeds are tried with the same faults until one shows the violation.
 fn try_seeds(
     args: &ReplayArgs,
-    subject: &WorkloadSubject,
+    subject: &RecordedSubject,
     first: RunId,
     finding: &Finding,
 ) -> Result<Vec<MadeRun>, UsageError> {

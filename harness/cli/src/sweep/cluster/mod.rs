@@ -47,8 +47,8 @@ use aftermath_runner::steps::Roles;
 use aftermath_runner::subject::Subject;
 use aftermath_runner::subject::generated::{of_seed, with_faults};
 use aftermath_runner::subject::masking::mask_record;
+use aftermath_runner::subject::recorded::RecordedSubject;
 use aftermath_runner::subject::references::ReferenceCache;
-use aftermath_runner::subject::workload::WorkloadSubject;
 use aftermath_scenario::config::{
     Expect, FaultAt, FaultConfig, PointNodes, Scenario, ServiceCase, ServiceConfig,
 };
@@ -181,8 +181,7 @@ impl<'a> ClusterSweep<'a> {
             history.steps.sweep = Some(plan.table.clone());
             let stores_values =
                 self.case.config.workload().into_iter().any(|load| load.model.stores_values());
-            let has_client = self.spec.application.is_none();
-            if is_held && has_client && stores_values && history.count(kind::DUPLICATED).is_none() {
+            if is_held && stores_values && history.count(kind::DUPLICATED).is_none() {
                 history.notes.push(HIDDEN_DUPLICATES.to_string());
             }
         }
@@ -259,7 +258,7 @@ impl<'a> ClusterSweep<'a> {
     /// come during the load, so the load is lengthened until it covers the recovery.
     fn plan_seconds(&self, plan: &Plan, first: &Trial, run: &Recorded, tried: &mut Tried) {
         let Settings { scope, second_kinds, .. } = &self.settings;
-        let mut after_ns = self.case.config.workload().map_or(0, |load| load.after_ns);
+        let mut after_ns = self.case.config.load_times().map_or(0, |load| load.after_ns);
         let mut run = Cow::Borrowed(run);
         loop {
             tried.misses_recovery =
@@ -300,9 +299,9 @@ impl<'a> ClusterSweep<'a> {
         (run.record, run.result.unwrap_or_default())
     }
 
-    fn subject<'s>(&'s self, case: &'s ServiceCase) -> WorkloadSubject<'s> {
-        let subject = WorkloadSubject::of(self.scenario, case);
-        subject.expect("a cluster has a workload").listing_points()
+    fn subject<'s>(&'s self, case: &'s ServiceCase) -> RecordedSubject<'s> {
+        let subject = RecordedSubject::of(self.scenario, case);
+        subject.expect("real runs are recorded").listing_points()
     }
 
     fn id(&self, stratum: u32) -> RunId {
@@ -315,9 +314,7 @@ impl<'a> ClusterSweep<'a> {
         if delay_ns > 0 {
             case.config.delay_inputs(&self.scenario.registry, delay_ns);
         }
-        if let Some(workload) = case.config.workload_mut() {
-            workload.length_ns = workload.length_ns.max(length_ns);
-        }
+        case.config.change_load_times(|load| load.length_ns = load.length_ns.max(length_ns));
         case
     }
 
@@ -325,9 +322,7 @@ impl<'a> ClusterSweep<'a> {
         let mut case = self.case_timed(trials.first().map(|it| it.timing).unwrap_or_default());
         for (place, trial) in trials.iter().enumerate() {
             case.config.faults.push(self.fault(trial, place == 0));
-            if let Some(workload) = case.config.workload_mut() {
-                workload.after_ns = workload.after_ns.max(trial.after_ns);
-            }
+            case.config.change_load_times(|load| load.after_ns = load.after_ns.max(trial.after_ns));
         }
         case
     }

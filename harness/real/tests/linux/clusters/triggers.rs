@@ -4,7 +4,7 @@ use super::deterministic::Project;
 use aftermath_core::Registry;
 use aftermath_core::points::Point;
 use aftermath_runner::judge::record::RunId;
-use aftermath_runner::subject::workload::WorkloadSubject;
+use aftermath_runner::subject::recorded::RecordedSubject;
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -107,7 +107,7 @@ pub mod wide {
         let id = RunId { seed: 0, stratum: None };
         for name in ["plain", "timed", "window"] {
             let case = scenario.services.iter().find(|case| case.name == name).expect(name);
-            let subject = WorkloadSubject::of(&scenario, case).expect("it has a workload");
+            let subject = RecordedSubject::of(&scenario, case).expect("it has a workload");
             let plain = subject.run_with_history(id, None).record;
             let observed = subject.observing_points().run_with_history(id, None);
             assert_eq!(observed.record.trace_hash, plain.trace_hash, "{name}");

@@ -12,7 +12,7 @@ use crate::judge::record::RunId;
 use crate::plan::swarm::hosts::end;
 use crate::subject::JudgedRun;
 use crate::subject::generated::with_faults;
-use crate::subject::workload::WorkloadSubject;
+use crate::subject::recorded::RecordedSubject;
 use aftermath_core::cluster::{ClusterSpec, FOLLOWER, LEADER};
 use aftermath_core::computing::EarlierCharges;
 use aftermath_core::points::{Action, FileChange, Point};
@@ -127,8 +127,8 @@ impl<'a> SteppedApplication<'a> {
         Some(steps)
     }
 
-    fn subject<'s>(&'s self, case: &'s ServiceCase) -> WorkloadSubject<'s> {
-        WorkloadSubject::of(self.scenario, case).expect("a cluster has a workload")
+    fn subject<'s>(&'s self, case: &'s ServiceCase) -> RecordedSubject<'s> {
+        RecordedSubject::of(self.scenario, case).expect("real runs are recorded")
     }
 
     fn is_own(&self, point: &Point) -> bool {

@@ -4,7 +4,7 @@ use super::schedule::{Period, Schedule};
 use crate::judge::record::RunId;
 use crate::plan::workload_run;
 use crate::subject::JudgedRun;
-use crate::subject::workload::WorkloadSubject;
+use crate::subject::recorded::RecordedSubject;
 use aftermath_core::cluster::{MAJORITY, MINORITY, RANDOM};
 use aftermath_core::faults::{ClusterEffect, Effect, Left};
 use aftermath_core::hosts::InjectedFault;
@@ -42,7 +42,7 @@ impl BrokenRun {
     /// Runs the only case of a scenario, whose faults are written out.
     pub fn make(scenario: &Scenario, id: RunId) -> BrokenRun {
         let case = &scenario.services[0];
-        let subject = WorkloadSubject::of(scenario, case).expect("a cluster has a workload");
+        let subject = RecordedSubject::of(scenario, case).expect("real runs are recorded");
         let plan = subject.plan(id);
         let run = subject.run_with_history(id, None);
         let nothing = Recorded::default();

@@ -33,7 +33,8 @@ pub fn sentence(changes: &[Change]) -> Option<String> {
 
 fn settings(run: &BrokenRun) -> Vec<(&'static str, String)> {
     let schedule = &run.schedule;
-    let workload = schedule.workload();
+    let load = schedule.load();
+    let rate_per_s = schedule.config.workload().map_or(0, |workload| workload.rate_per_s);
     let faults = &schedule.config.faults;
     let started = || schedule.periods.iter().filter(|period| period.has_started);
     let time = |ns: Option<u64>| ns.map_or("-".to_string(), readable_duration);
@@ -42,10 +43,10 @@ fn settings(run: &BrokenRun) -> Vec<(&'static str, String)> {
         ("first fault at", time(started().map(|period| period.start).min())),
         ("longest fault", time(faults.iter().filter_map(|fault| fault.for_ns).max())),
         ("last fault ends at", time(started().map(|period| period.end).max())),
-        ("workload.length", readable_duration(workload.length_ns)),
-        ("workload.after", readable_duration(workload.after_ns)),
-        ("workload.rate_per_s", workload.rate_per_s.to_string()),
-        ("workload.bursts", workload.bursts.len().to_string()),
+        ("workload.length", readable_duration(load.length_ns)),
+        ("workload.after", readable_duration(load.after_ns)),
+        ("workload.rate_per_s", rate_per_s.to_string()),
+        ("workload.bursts", schedule.bursts().len().to_string()),
         ("client.count", schedule.cluster().client.count.to_string()),
         ("drain_within", readable_duration(run.drain_ns)),
         ("seed", run.seed().to_string()),

@@ -2,8 +2,8 @@
 //! A fault at a step has no time in its scenario, so it gets the time that it had in a run.
 
 use aftermath_core::cluster::ClusterSpec;
-use aftermath_core::workload::{Burst, Workload};
-use aftermath_scenario::config::{FaultAt, FaultConfig, ServiceConfig};
+use aftermath_core::workload::Burst;
+use aftermath_scenario::config::{FaultAt, FaultConfig, LoadTimes, ServiceConfig};
 use aftermath_scenario::values::Time;
 use aftermath_systems::protocol::{MILLISECOND, Nanos, SECOND};
 
@@ -39,12 +39,13 @@ pub enum Part {
 }
 
 impl Schedule {
-    pub fn workload(&self) -> &Workload {
-        self.config.workload().expect("a cluster has a workload")
+    pub fn load(&self) -> LoadTimes {
+        self.config.load_times().unwrap_or_default()
     }
 
-    pub fn workload_mut(&mut self) -> &mut Workload {
-        self.config.workload_mut().expect("a cluster has a workload")
+    /// The bursts of the workload. An application has none.
+    pub fn bursts(&self) -> &[Burst] {
+        self.config.workload().map_or(&[], |workload| &workload.bursts)
     }
 
     pub fn cluster(&self) -> &ClusterSpec {
@@ -58,7 +59,7 @@ impl Schedule {
     /// All faults and bursts, in the order of their start.
     pub fn parts(&self) -> Vec<Part> {
         let faults = (0..self.periods.len()).map(Part::Fault);
-        let bursts = (0..self.workload().bursts.len()).map(Part::Burst);
+        let bursts = (0..self.bursts().len()).map(Part::Burst);
         let mut parts: Vec<Part> = faults.chain(bursts).collect();
         parts.sort_by_key(|part| self.start_of(*part));
         parts
@@ -67,7 +68,7 @@ impl Schedule {
     pub fn start_of(&self, part: Part) -> Nanos {
         match part {
             Part::Fault(number) => self.periods[number].start,
-            Part::Burst(number) => self.workload().bursts[number].at_ns,
+            Part::Burst(number) => self.bursts()[number].at_ns,
         }
     }
 
@@ -78,33 +79,30 @@ impl Schedule {
 
     /// When the last fault or burst has ended.
     pub fn last_event_ns(&self) -> Nanos {
-        let bursts = self.workload().bursts.iter().map(Burst::end_ns);
+        let bursts = self.bursts().iter().map(Burst::end_ns);
         bursts.chain(self.healed_ns()).max().unwrap_or(0)
     }
 
     /// When `length` and `after` let the load end.
     pub fn load_end_ns(&self) -> Nanos {
-        let workload = self.workload();
-        workload.length_ns.max(self.healed_ns().map_or(0, |healed| healed + workload.after_ns))
+        let load = self.load();
+        load.length_ns.max(self.healed_ns().map_or(0, |healed| healed + load.after_ns))
     }
 
     /// How long the load goes on after the last fault or burst.
     pub fn tail_ns(&self) -> Nanos {
-        let beyond_last = self.workload().length_ns.saturating_sub(self.last_event_ns());
-        if self.healed_ns().is_some() {
-            beyond_last.max(self.workload().after_ns)
-        } else {
-            beyond_last
-        }
+        let beyond_last = self.load().length_ns.saturating_sub(self.last_event_ns());
+        if self.healed_ns().is_some() { beyond_last.max(self.load().after_ns) } else { beyond_last }
     }
 
     /// The schedule whose load goes on for at most `tail_ns` after the last fault or burst.
     pub fn with_tail(&self, tail_ns: Nanos) -> Schedule {
         let end_ns = (self.last_event_ns() + tail_ns).next_multiple_of(SHORTEST).max(SHORTEST);
         let mut shorter = self.clone();
-        let workload = shorter.workload_mut();
-        workload.length_ns = workload.length_ns.min(end_ns);
-        workload.after_ns = workload.after_ns.min(tail_ns);
+        shorter.config.change_load_times(|load| {
+            load.length_ns = load.length_ns.min(end_ns);
+            load.after_ns = load.after_ns.min(tail_ns);
+        });
         shorter
     }
 
@@ -142,11 +140,14 @@ impl Schedule {
             fewer.periods.push(*period);
         }
 
-        let bursts = self.workload().bursts.iter().enumerate();
+        let bursts = self.bursts().iter().enumerate();
         let kept = bursts.filter(|(number, _)| parts.contains(&Part::Burst(*number)));
-        fewer.workload_mut().bursts = kept.map(|(_, burst)| *burst).collect();
+        if let Some(workload) = fewer.config.workload_mut() {
+            workload.bursts = kept.map(|(_, burst)| *burst).collect();
+        }
         if fewer.load_end_ns() < self.load_end_ns() {
-            fewer.workload_mut().length_ns = self.load_end_ns().next_multiple_of(SHORTEST);
+            let length_ns = self.load_end_ns().next_multiple_of(SHORTEST);
+            fewer.config.change_load_times(|load| load.length_ns = length_ns);
         }
         fewer
     }

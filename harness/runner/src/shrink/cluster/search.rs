@@ -60,7 +60,7 @@ impl<'a> Search<'a> {
         };
         let scope = if !trials.expect.run.iter().all(|(quantity, _)| counts_anomalies(quantity)) {
             Scope::Removals
-        } else if found.schedule.cluster().application.is_some() {
+        } else if found.schedule.config.application().is_some() {
             Scope::Times
         } else {
             Scope::TimesAndLoad
@@ -116,8 +116,7 @@ impl<'a> Search<'a> {
 
         let original = &self.found.schedule;
         if self.scope != Scope::TimesAndLoad {
-            candidate.workload_mut().length_ns = original.workload().length_ns;
-            candidate.workload_mut().after_ns = original.workload().after_ns;
+            candidate.config.change_load_times(|load| *load = original.load());
             return candidate.config;
         }
         // The time that the load loses at its end goes to the final reads. Otherwise a write that is

@@ -88,7 +88,7 @@ fn end_after_symptom(search: &mut Search) -> Option<()> {
     let schedule = search.best.schedule.clone();
     if let Some(Symptom::ShownBy(ns)) = search.best.symptom {
         let needed_ns = (ns + SECOND).saturating_sub(schedule.last_event_ns());
-        let tail_ns = needed_ns.max(schedule.workload().after_ns);
+        let tail_ns = needed_ns.max(schedule.load().after_ns);
         if tail_ns + SECOND < schedule.tail_ns() {
             search.shows(&schedule.with_tail(tail_ns), 0)?;
         }
@@ -193,10 +193,12 @@ fn reduce_load(search: &mut Search, other_seeds: u64) -> Option<()> {
         fewer
     })?;
 
-    let rate_per_s = search.best.schedule.workload().rate_per_s;
+    let rate_per_s = search.best.schedule.config.workload().map_or(1, |it| it.rate_per_s);
     lower(search, 1, rate_per_s.into(), 0, |schedule, rate_per_s| {
         let mut slower = schedule.clone();
-        slower.workload_mut().rate_per_s = rate_per_s as u32;
+        if let Some(workload) = slower.config.workload_mut() {
+            workload.rate_per_s = rate_per_s as u32;
+        }
         slower
     })?;
 

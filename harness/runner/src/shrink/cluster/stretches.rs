@@ -54,7 +54,7 @@ pub fn list(schedule: &Schedule) -> Vec<Stretch> {
             measured.insert(period.end);
         }
     }
-    for burst in &schedule.workload().bursts {
+    for burst in schedule.bursts() {
         written.extend([burst.at_ns, burst.end_ns()]);
     }
 
@@ -181,12 +181,11 @@ pub fn shorten(schedule: &Schedule, stretch: Stretch, length: Nanos) -> Schedule
         previous_start = start;
     }
 
-    let workload = shorter.workload_mut();
-    for burst in &mut workload.bursts {
+    for burst in shorter.config.workload_mut().into_iter().flat_map(|it| &mut it.bursts) {
         let end = moved(burst.end_ns());
         burst.at_ns = moved(burst.at_ns);
         burst.for_ns = end - burst.at_ns;
     }
-    workload.length_ns = moved(workload.length_ns);
+    shorter.config.change_load_times(|load| load.length_ns = moved(load.length_ns));
     shorter
 }

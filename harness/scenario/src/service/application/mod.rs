@@ -25,16 +25,14 @@ mod template;
 
 use super::entries::Entry;
 use crate::application_sections::{DESTINATIONS, SOURCES};
-use crate::config::ClusterSource;
+use crate::config::{ClusterSource, LoadTimes};
 use crate::run::Reader;
 use crate::settings::Settings;
 use crate::values::{Positive, Span};
-use crate::workload_sections as sections;
 use aftermath_core::application::{Application, MESSAGES_MAX};
-use aftermath_core::check::{Isolation, Model, Rules};
+use aftermath_core::check::Model;
 use aftermath_core::claims::Claims;
 use aftermath_core::cluster::{ClusterSpec, HOSTS_MAX};
-use aftermath_core::workload::Workload;
 use aftermath_systems::protocol::{MILLISECOND, Nanos, SECOND};
 use aftermath_tables::diagnostic::Problem;
 use serde_json::{Value, json};
@@ -193,34 +191,16 @@ fn invalid_name(name: &str, table: &str, earlier: &[&str]) -> Option<Problem> {
     Some(Problem::new(format!("an {noun} cannot be called `{name}`")).help(help))
 }
 
-/// The workload that times the run of an application, and the strictest claim of its outputs.
-pub fn workload(settings: &Settings, application: &Application) -> (Workload, Claims) {
+/// The times of the load of an application, and the strictest claim of its outputs.
+pub fn load(settings: &Settings, application: &Application) -> (LoadTimes, Claims) {
     let mut all_claims = application.outputs.iter().map(|output| output.claims);
     let first = all_claims.next().unwrap_or_default();
     let claims = if all_claims.all(|other| other == first) { first } else { Claims::ExactlyOnce };
     let last_ns = application.messages.last().map_or(0, |message| message.due_ns);
     let length_ns = settings.read::<Positive>("workload.length").map_or(0, Positive::ns);
-    let defaults = sections::Workload::default();
-    let workload = Workload {
-        model: Model::Log,
-        rules: Rules {
-            may_lose: claims == Claims::AtMostOnce,
-            may_duplicate: claims == Claims::AtLeastOnce,
-            may_reorder: true,
-        },
-        isolation: Isolation::default(),
-        rate_per_s: defaults.rate_per_s,
-        reads: false,
-        keys: 1,
-        single_leader: false,
-        idempotent: false,
-        consumers: Default::default(),
+    let load = LoadTimes {
         length_ns: length_ns.max(last_ns + TAIL_NS),
         after_ns: settings.read::<Span>("workload.after").map_or(SECOND, Span::ns),
-        steady_ppm: defaults.steady.0,
-        commit_interval_ns: 0,
-        overlap_ppm: None,
-        bursts: Vec::new(),
     };
-    (workload, claims)
+    (load, claims)
 }

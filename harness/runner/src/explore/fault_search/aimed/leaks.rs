@@ -168,8 +168,8 @@ impl Planner<'_> {
         let instant = by_length.partition_point(|request| request.handled_in == 0);
         let slowest = by_length[by_length.len() - 1];
         let typical = *by_length.get((instant + by_length.len()) / 2).unwrap_or(&slowest);
-        let has_workload = route.is_from_outside && !self.run.has_source;
-        let longest = if has_workload { LONGEST_FOR_CLIENTS } else { LONGEST };
+        let has_recorded = route.is_from_outside && !self.run.has_source;
+        let longest = if has_recorded { LONGEST_FOR_CLIENTS } else { LONGEST };
         let mut tried = Vec::new();
         for request in [typical, slowest] {
             for after_ns in request.abort_delays(self.run) {

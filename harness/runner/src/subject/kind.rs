@@ -1,0 +1,33 @@
+//! What differs between the cases whose runs are recorded: how a run is planned, made and judged.
+
+use aftermath_core::hosts::RunError;
+use aftermath_core::seed::Seed;
+use aftermath_core::workload::{Recorded, WorkloadPlan};
+use aftermath_judge::record::RunId;
+use aftermath_record::record::Record;
+
+/// The part of a [`RecordedSubject`](super::recorded::RecordedSubject) that depends on its kind.
+pub trait RecordedKind {
+    fn plan(&self, seed: Seed, stratum: u32) -> WorkloadPlan;
+
+    /// Makes a run and judges it. `folder` is where its files will be, relative to the report.
+    fn run(
+        &self,
+        plan: &WorkloadPlan,
+        id: RunId,
+        folder: Option<String>,
+    ) -> (Record, Result<Recorded, RunError>);
+
+    /// The plan as [`RecordedKind::run`] passes it to the backend, with what reference runs have shown.
+    fn informed(&self, plan: WorkloadPlan) -> WorkloadPlan {
+        plan
+    }
+
+    /// Makes a reference run, if the kind has any. Whatever fails in it is a mistake in the scenario.
+    ///
+    /// # Errors
+    /// Returns the cause, with the end of the log.
+    fn try_without_faults(&self, _plan: &WorkloadPlan) -> Result<(), String> {
+        Ok(())
+    }
+}
