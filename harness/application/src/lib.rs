@@ -17,7 +17,8 @@
 //! | `measure` | finds how late the rows of the other orders came |
 //! | `verdict` | records the charge as lost, which breaks the run |
 //!
-//! A module uses only those above it, except that `expect` builds on `rows`.
+//! A module uses only those above it, except that `expect` builds on `rows`. Apart from
+//! these, [`targets`] finds the places at which a fault such as that crash is worth trying.
 
 mod compare;
 mod expect;
@@ -25,6 +26,7 @@ mod explain;
 mod measure;
 pub mod plan;
 mod rows;
+pub mod targets;
 mod verdict;
 
 pub use expect::discovery::outputs as discovered_outputs;

@@ -163,7 +163,20 @@ pub enum FileChange {
     Lock,
 }
 
+/// The name of a message that closes a connection.
+pub const DISCONNECT: &str = "disconnect";
+
 impl Point {
+    /// Whether it sends a message that has only these commands.
+    pub fn sends_only(&self, commands: &[&str]) -> bool {
+        let Action::Send(Message::Named(name)) = &self.action else { return false };
+        name.split(", ").all(|part| commands.contains(&part.split(' ').next().unwrap_or(part)))
+    }
+
+    pub fn is_disconnect(&self) -> bool {
+        self.sends_only(&[DISCONNECT])
+    }
+
     /// The name of its step, as in `at = { step = "XACK orders to queue1" }`.
     pub fn name(&self) -> String {
         self.action.name(self.peer.as_ref().map(|peer| peer.host.as_str()))

@@ -45,6 +45,12 @@ pub fn in_order<T: Send>(
     results.into_inner().expect("no thread panicked").into_values().take(end.into_inner()).collect()
 }
 
+/// The size of the `nth` of `parts` parts, which differ by one at most.
+pub fn part(whole: usize, nth: usize, parts: usize) -> usize {
+    let until = |nth: usize| (whole as u128 * nth as u128 / parts as u128) as usize;
+    until(nth + 1) - until(nth)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -6,7 +6,7 @@
 //! compares the result with the *reference run*, the same plan without faults, and writes a record.
 //!
 //! A [`subject`] hides which kind of case goes through this chain. [`explore`] runs subjects for
-//! many seeds, and [`shrink`] makes a broken run smaller.
+//! many seeds, `sweep` puts a fault at every step of one run, and [`shrink`] makes a broken run smaller.
 //!
 //! This crate is not optimised, so that the first build is short. A loop over the events, outputs
 //! or operations of a run belongs in [`aftermath_judge`] or `aftermath-streams`, behind a function
@@ -20,5 +20,7 @@ pub mod fuzz;
 pub mod judge;
 pub mod shrink;
 pub mod subject;
+#[cfg(feature = "applications")]
+pub mod sweep;
 
 pub use aftermath_judge::{admission, plan, steps, threads};

@@ -1,10 +1,7 @@
-//! Sweeps as tables. The runs of a strategy are forked in [`aftermath_runner::dataflow::sweep`]. A
-//! [`service`] cannot be forked, so its sweep makes every run from the start, and so does that of a
-//! [`cluster`].
+//! The sweep of a strategy as a table and as findings. [`aftermath_runner::dataflow::sweep`] makes its
+//! runs.
 
 mod cells;
-pub mod cluster;
 pub(crate) mod findings;
-pub mod service;
 
 pub use cells::{Gathered, cells, cells_of};

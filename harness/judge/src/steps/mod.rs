@@ -28,7 +28,7 @@ pub mod sizes;
 mod tests;
 
 use aftermath_core::cluster::{CLIENTS, ClusterSpec};
-use aftermath_core::points::{Action, Content, FileChange, Message, Point};
+use aftermath_core::points::{Action, Content, FileChange, Message, Point, Side};
 use aftermath_core::servers::Protocol;
 use aftermath_systems::protocol::{MILLISECOND, Nanos};
 pub use idle::is_idle;
@@ -53,6 +53,16 @@ pub struct Roles {
     mail_servers: BTreeSet<String>,
     /// Whether the cluster is an application, all of whose other roles are the user's programs.
     pub is_application: bool,
+}
+
+/// Whether a swept node changes something at a point after the load. What it does for the final
+/// reads of the clients is no part of its work, and neither is the closing of an idle connection.
+pub fn is_work(point: &Point, nodes: &BTreeSet<String>) -> bool {
+    let is_for_client = point.peer.as_ref().is_some_and(|peer| peer.side == Side::Client);
+    nodes.contains(&point.node)
+        && point.action.has_effect()
+        && !is_for_client
+        && !point.is_disconnect()
 }
 
 impl Roles {

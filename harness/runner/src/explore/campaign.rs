@@ -3,6 +3,7 @@
 //!
 //! A campaign keeps hashes and outputs, but no traces. `replay` runs one run again with its trace.
 
+#[cfg(feature = "applications")]
 use super::application_steps::SteppedApplication;
 use super::interrupt::INTERRUPTED;
 use crate::admission::take_turn;
@@ -12,6 +13,7 @@ use crate::explore::real_runs::RealRuns;
 use crate::judge::judgement::{CaseVerdict, Expected};
 use crate::judge::record::RunId;
 use crate::plan::runs_of_seed;
+#[cfg(feature = "applications")]
 use crate::subject::generated::of_seed;
 use crate::subject::references::ReferenceCache;
 use crate::subject::{Cleared, JudgedRun};
@@ -451,8 +453,9 @@ impl Unit<'_> {
         references: (&ReferenceCache, Option<&Shared>),
         real: Option<&RealRuns>,
     ) -> Option<Vec<JudgedRun>> {
-        let &Block { scenario, case, worlds, strata, .. } = self.of;
-        if let (AnyCase::Service(case), Some(steps)) = (case, strata) {
+        let &Block { scenario, case, worlds, .. } = self.of;
+        #[cfg(feature = "applications")]
+        if let (AnyCase::Service(case), Some(steps)) = (case, self.of.strata) {
             let case = &of_seed(scenario, case, self.seed, references.0);
             if let Some(stepped) = SteppedApplication::of(scenario, case) {
                 return stepped.run(self.seed, steps, real.unwrap_or(&RealRuns::default()));

@@ -1,6 +1,7 @@
 //! Many runs of subjects: a [`campaign`] of every case and seed, or a [`fault_search`] for a
 //! schedule that breaks a service.
 
+#[cfg(feature = "applications")]
 pub mod application_steps;
 pub mod campaign;
 pub mod choice;

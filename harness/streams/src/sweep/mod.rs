@@ -20,11 +20,11 @@ mod rejoin;
 mod run;
 mod verdict;
 
+pub use aftermath_judge::threads::part;
 pub use cycle::{CyclePoint, CyclePoints};
 pub use failure::{Failure, Lengths, written};
 pub use fork::{Forked, SweepContext};
 pub use kinds::{FAULTS, Faults, KILLS, KINDS};
-pub use pairs::part;
 pub use points::{Address, Point, PointKind, Points, Role, points, victims};
 pub use run::SweptRun;
 pub use verdict::{Breach, Verdict};

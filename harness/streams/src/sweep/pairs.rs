@@ -57,12 +57,6 @@ pub fn seconds(
     all.filter(|(point, kind)| faults.strikes(*kind, found, point)).collect()
 }
 
-/// The size of the `nth` of `parts` parts, which differ by one at most.
-pub fn part(whole: usize, nth: usize, parts: usize) -> usize {
-    let until = |nth: usize| (whole as u128 * nth as u128 / parts as u128) as usize;
-    until(nth + 1) - until(nth)
-}
-
 /// Draws a sample, with the same number for each kind of place and failure as far as there are
 /// enough: a plain sample would hardly contain rare kinds. Kinds of failures that were chosen take
 /// turns, since some strike at few kinds of places.

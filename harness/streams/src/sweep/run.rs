@@ -77,7 +77,7 @@ impl Share<'_> {
         let mut found = Vec::new();
         let mut unharmed = context.base_run();
         for (nth, (number, first)) in self.own(firsts.into_iter().enumerate()) {
-            let most = pairs::part(most, nth, all);
+            let most = super::part(most, nth, all);
             if most == 0 {
                 continue;
             }

@@ -1,10 +1,11 @@
 //! `aftermath sweep`: injects a failure at every point of each selected case.
 //!
 //! This file selects the cases and works through them. What a point is, and what is printed and
-//! written, depends on the subject: `strategies`, `service` and `cluster` each implement
-//! [`Sweeper`].
+//! written, depends on the subject: `strategies`, `service` and `programs` each implement
+//! [`Sweeper`]. None of them chooses a fault: that is done in `aftermath_runner::sweep` and
+//! `aftermath_streams::sweep`.
 
-mod cluster;
+mod programs;
 mod service;
 mod strategies;
 
@@ -24,8 +25,8 @@ use aftermath_scenario::config::{AnyCase, Scenario};
 use aftermath_systems::claim::FaultKind;
 use aftermath_systems::options::format_duration;
 use aftermath_systems::protocol::{Nanos, SECOND};
-use cluster::ClusterSweeper;
 use indicatif::ProgressBar;
+use programs::ProgramSweeper;
 use service::ServiceSweeper;
 use std::num::NonZeroUsize;
 use std::path::Path;
@@ -106,7 +107,7 @@ pub fn sweep(args: &SweepArgs, registry: &Registry) -> Result<Exit, UsageError> 
         )));
     }
     let mut sweeper: Box<dyn Sweeper> = if is_of_cluster {
-        Box::new(ClusterSweeper::new(&request).map_err(wrong)?)
+        Box::new(ProgramSweeper::new(&request).map_err(wrong)?)
     } else if is_of_strategies {
         Box::new(StrategySweeper::new(&request).map_err(wrong)?)
     } else {

@@ -1,37 +1,32 @@
 //! The sweep of a service: a crash at every send, file operation and mark, reported as by `run`.
 
 use super::{Request, Session, Sweeper, down_ns, fault_kinds, write_scenario};
-use crate::cli::args::SweepArgs;
 use crate::cli::exit::Exit;
 use crate::cli::folder::Folder;
 use crate::cli::output::{UsageError, complain, harmless, screen, wrong};
 use crate::cli::progress;
 use crate::cli::run::verdict;
-use crate::sweep::service::{Crashes, ServiceSweep};
-use aftermath_core::faults::{self, FaultEntry};
+use aftermath_core::faults;
 use aftermath_record::files::records_jsonl;
 use aftermath_record::record::{CaseResult, Record, Status};
 use aftermath_record::summary::Report;
 use aftermath_record::timeline::TracedRun;
-use aftermath_reports::sweep::rows_max;
+use aftermath_reports::sweep::{Crash, CrashTable, rows_max};
 use aftermath_reports::write;
-use aftermath_runner::explore::crash_points::DOWN_NS;
 use aftermath_runner::judge::judgement::{CaseVerdict, Expected};
 use aftermath_runner::judge::record::{demand_of, path_word};
+use aftermath_runner::sweep::service::{Crashes, ServiceSweep};
 use aftermath_scenario::config::{AnyCase, ServiceCase};
-use aftermath_systems::claim::FaultKind;
 use aftermath_systems::options::format_duration;
 use aftermath_terminal::table;
 use indicatif::ProgressBar;
 use std::io::Write;
 use std::num::NonZeroUsize;
 
-/// The kinds of crashes without `--faults`.
-const DEFAULT_KINDS: [FaultKind; 2] = [FaultKind::ProcessCrash, FaultKind::PowerLoss];
-
 /// The selected cases, and their results so far.
 pub struct ServiceSweeper<'a> {
     request: &'a Request<'a>,
+    crashes: Crashes,
     sweeps: Vec<ServiceSweep<'a>>,
     records: Vec<Record>,
     /// The verdicts of the cases whose runs were all made.
@@ -45,13 +40,16 @@ impl<'a> ServiceSweeper<'a> {
     /// If the options do not fit a service, or a case cannot be run or has no crash point.
     pub fn new(request: &'a Request<'a>) -> Result<Self, String> {
         let cases = selected_cases(request)?;
-        let crashes = crashes(request.args)?;
+        let args = request.args;
+        let limit = args.limit.map(NonZeroUsize::get);
+        let crashes =
+            Crashes::new(&fault_kinds(&args.faults), down_ns("--for", args.for_ns)?, limit);
         let mut sweeps = Vec::new();
         for case in cases {
             let sweep = ServiceSweep::new(request.scenario, case, request.seed, &crashes)?;
             sweeps.push(sweep.in_shard(request.shard()));
         }
-        Ok(ServiceSweeper { request, sweeps, records: Vec::new(), verdicts: Vec::new() })
+        Ok(ServiceSweeper { request, crashes, sweeps, records: Vec::new(), verdicts: Vec::new() })
     }
 
     fn planned_runs(&self) -> u64 {
@@ -87,8 +85,9 @@ impl Sweeper for ServiceSweeper<'_> {
     fn sweep_case(&mut self, index: usize, session: &mut Session) -> Result<bool, UsageError> {
         let sweep = &self.sweeps[index];
         let mut records = sweep.run(session.jobs, session.stop, &|| session.bar.inc(1));
-        write_replays(self.request, index, sweep, &mut records)?;
-        session.print(&harmless(&sweep.table(&records).render(rows_max(self.request.args.all))));
+        write_replays(self.request, &self.crashes, index, sweep, &mut records)?;
+        let table = crash_table(sweep, self.request.seed, &records);
+        session.print(&harmless(&table.render(rows_max(self.request.args.all))));
         let is_complete = records.len() == sweep.runs();
         if is_complete && !records.is_empty() {
             let expected = Expected::default();
@@ -158,23 +157,27 @@ fn selected_cases<'a>(request: &Request<'a>) -> Result<Vec<&'a ServiceCase>, Str
     }
 }
 
-/// The kinds of crashes, each once.
-fn kinds(args: &SweepArgs) -> Vec<&'static FaultEntry> {
-    let named = fault_kinds(&args.faults);
-    let chosen = if named.is_empty() { &DEFAULT_KINDS[..] } else { &named };
-    let all = DEFAULT_KINDS.into_iter().chain([FaultKind::MachineLoss]);
-    all.filter(|kind| chosen.contains(kind)).map(faults::of).collect()
-}
-
-fn crashes(args: &SweepArgs) -> Result<Crashes, String> {
-    let down_ns = down_ns("--for", args.for_ns)?.unwrap_or(DOWN_NS);
-    Ok(Crashes { kinds: kinds(args), down_ns, limit: args.limit.map(NonZeroUsize::get) })
+/// The table of the records of one case.
+fn crash_table<'s>(sweep: &'s ServiceSweep, seed: u64, records: &[Record]) -> CrashTable<'s> {
+    let crashes = sweep.points().zip(records).map(|(point, record)| Crash {
+        point: &point.kind,
+        fault: point.fault.settings.entry().name,
+        status: record.status,
+    });
+    CrashTable {
+        variant: sweep.case().config.label(),
+        case: &sweep.case().name,
+        seed,
+        crashes: crashes.collect(),
+        possible: sweep.possible_runs(),
+    }
 }
 
 /// Writes a scenario for each run that is broken or may hide a violation, and makes that its replay
 /// command. The other runs are repeated by the sweep itself.
 fn write_replays(
     request: &Request,
+    crashes: &Crashes,
     index: usize,
     sweep: &ServiceSweep,
     records: &mut [Record],
@@ -187,7 +190,7 @@ fn write_replays(
     let mut down =
         args.for_ns.map_or(String::new(), |ns| format!(" --for {}", format_duration(ns)));
     if !args.faults.is_empty() {
-        let names: Vec<&str> = kinds(args).iter().map(|kind| kind.name).collect();
+        let names: Vec<&str> = crashes.kinds.iter().map(|kind| kind.name).collect();
         down += &format!(" --faults {}", names.join(","));
     }
     for record in records {

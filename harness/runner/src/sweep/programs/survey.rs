@@ -1,11 +1,12 @@
 //! Finds the points of a run at which each kind of fault can come.
 
 use super::choice::Circumstances;
-use super::inputs::Inputs;
-use super::trial::{Form, Kind, Scope, Timing, Trial};
+use super::fault::{FaultForm, SweepScope, SweptFault, SweptFaultKind};
+use aftermath_application::targets::inputs::RelatedInputs;
+use aftermath_application::targets::late::LoadTiming;
 use aftermath_core::faults::Keeps;
-use aftermath_core::points::{Action, FileChange, Message, Point, Points, Side};
-use aftermath_runner::steps::{Roles, Step, Steps};
+use aftermath_core::points::{Action, DISCONNECT, FileChange, Message, Point, Points, Side};
+use aftermath_judge::steps::{Roles, Step, Steps};
 use aftermath_systems::protocol::{MILLISECOND, Nanos};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -18,7 +19,6 @@ const BEFORE_STEP_NS: Nanos = 10 * MILLISECOND;
 /// These commands touch no data, so holding one up is no different from holding up the next.
 const WITHOUT_DATA: [&str; 9] =
     ["connect", "HELLO", "CLIENT", "PING", "BEGIN", "START", "MAIL", "RCPT", DISCONNECT];
-const DISCONNECT: &str = "disconnect";
 
 /// The commands of SQL, Redis and HTTP that only read.
 const READS: [&str; 16] = [
@@ -42,15 +42,15 @@ const READS: [&str; 16] = [
 
 /// What a run without a fault at a step has shown.
 #[derive(Clone, Copy)]
-pub struct Observed<'a> {
+pub struct ObservedRun<'a> {
     pub points: &'a Points,
     pub roles: &'a Roles,
-    pub inputs: &'a Inputs<'a>,
+    pub inputs: &'a RelatedInputs<'a>,
 }
 
 /// The steps of one run, as far as they are in scope.
-pub struct Survey<'a> {
-    observed: Observed<'a>,
+pub struct PointSurvey<'a> {
+    observed: ObservedRun<'a>,
     steps: &'a Steps<'a>,
     /// The circumstances of its points for all faults but overlaps, and those for overlaps.
     pub circumstances: Circumstances<'a>,
@@ -62,27 +62,27 @@ pub struct Survey<'a> {
     gets_requests: bool,
 }
 
-impl<'a> Survey<'a> {
+impl<'a> PointSurvey<'a> {
     /// `steps` are those of the observed points, and `nodes` are the nodes that are swept.
     pub fn new(
-        observed: Observed<'a>,
+        observed: ObservedRun<'a>,
         steps: &'a Steps<'a>,
         nodes: &'a BTreeSet<String>,
-        scope: &Scope,
-    ) -> Survey<'a> {
-        let Observed { points, roles, inputs } = observed;
+        scope: &SweepScope,
+    ) -> PointSurvey<'a> {
+        let ObservedRun { points, roles, inputs } = observed;
         let mut with_disk = BTreeSet::new();
         for index in steps.list.iter().flat_map(|step| &step.points) {
             let point = &points.list[*index];
             // No fault of a node touches the folder that all nodes share.
             let writes =
                 matches!(&point.action, Action::File(_, path) if !path.starts_with("$RUN/"));
-            if writes || scope.has_named_kinds && scope.kinds.contains(&Kind::PowerLoss) {
+            if writes || scope.has_named_kinds && scope.kinds.contains(&SweptFaultKind::PowerLoss) {
                 with_disk.insert(point.node.as_str());
             }
         }
         let all = Circumstances::of(steps, inputs);
-        Survey {
+        PointSurvey {
             observed,
             steps,
             circumstances: all.for_failures(),
@@ -93,8 +93,8 @@ impl<'a> Survey<'a> {
         }
     }
 
-    pub fn circumstances_for(&self, kind: Kind) -> &Circumstances<'a> {
-        if kind == Kind::Overlap { &self.of_overlaps } else { &self.circumstances }
+    pub fn circumstances_for(&self, kind: SweptFaultKind) -> &Circumstances<'a> {
+        if kind == SweptFaultKind::Overlap { &self.of_overlaps } else { &self.circumstances }
     }
 
     /// Those of some points that belong to swept nodes.
@@ -104,32 +104,43 @@ impl<'a> Survey<'a> {
     }
 
     /// The points of a step at which a kind of fault can come, in the order of time.
-    pub fn candidates(&self, step: &Step, kind: Kind) -> Vec<usize> {
+    pub fn candidates(&self, step: &Step, kind: SweptFaultKind) -> Vec<usize> {
         let points = self.steps.points;
-        let Observed { roles, .. } = self.observed;
+        let ObservedRun { roles, .. } = self.observed;
         let mut candidates = self.in_scope(&step.points);
         let mut replies = self.in_scope(&step.replies);
         match kind {
-            Kind::LostReply => candidates.retain(|index| self.has_own_loss(*index)),
-            Kind::Crash | Kind::PowerLoss | Kind::MachineLoss | Kind::Pause => {
+            SweptFaultKind::LostReply => candidates.retain(|index| self.has_own_loss(*index)),
+            SweptFaultKind::Crash
+            | SweptFaultKind::PowerLoss
+            | SweptFaultKind::MachineLoss
+            | SweptFaultKind::Pause => {
                 replies.retain(|index| self.steps.step_of(*index).is_none());
             }
-            Kind::LostRequest | Kind::ErrorReply | Kind::Overlap | Kind::Stop => replies.clear(),
+            SweptFaultKind::LostRequest
+            | SweptFaultKind::ErrorReply
+            | SweptFaultKind::Overlap
+            | SweptFaultKind::Stop => replies.clear(),
         }
         candidates.append(&mut replies);
         candidates.retain(|index| {
             let point = &points[*index];
             match kind {
-                Kind::Overlap => self.can_hold_up(*index),
+                SweptFaultKind::Overlap => self.can_hold_up(*index),
                 _ if is_lock(point) => false,
-                Kind::Crash | Kind::LostReply | Kind::MachineLoss | Kind::Pause => true,
-                Kind::PowerLoss => self.with_disk.contains(&*point.node),
-                Kind::LostRequest => server_of(point).is_some() && !is_disconnect(point),
-                Kind::ErrorReply => {
+                SweptFaultKind::Crash
+                | SweptFaultKind::LostReply
+                | SweptFaultKind::MachineLoss
+                | SweptFaultKind::Pause => true,
+                SweptFaultKind::PowerLoss => self.with_disk.contains(&*point.node),
+                SweptFaultKind::LostRequest => server_of(point).is_some() && !point.is_disconnect(),
+                SweptFaultKind::ErrorReply => {
                     server_of(point).is_some_and(|server| roles.is_stand_in(roles.role(server)))
-                        && !is_disconnect(point)
+                        && !point.is_disconnect()
                 }
-                Kind::Stop => self.observed.points.with_sigterm_handler.contains(&point.node),
+                SweptFaultKind::Stop => {
+                    self.observed.points.with_sigterm_handler.contains(&point.node)
+                }
             }
         });
         candidates.sort_unstable();
@@ -144,7 +155,7 @@ impl<'a> Survey<'a> {
             Action::File(FileChange::Sync, _) => false,
             Action::File(FileChange::Lock, _) => true,
             Action::File(..) => self.previous(index).is_none_or(|it| it.action != point.action),
-            Action::Send(_) => server_of(point).is_some() && !is_named(point, &WITHOUT_DATA),
+            Action::Send(_) => server_of(point).is_some() && !point.sends_only(&WITHOUT_DATA),
             Action::Receive(_) => is_from_client(point, self.observed.roles),
             Action::Answer(_) | Action::Reply(..) | Action::Log(_) => false,
         };
@@ -188,8 +199,8 @@ impl<'a> Survey<'a> {
     }
 
     /// The trials of a fault at the chosen points of a step.
-    pub fn trials(&self, step: &Step, kind: Kind, chosen: &[usize]) -> Vec<Trial> {
-        let mut places: Vec<(usize, Form)> = Vec::new();
+    pub fn trials(&self, step: &Step, kind: SweptFaultKind, chosen: &[usize]) -> Vec<SweptFault> {
+        let mut places: Vec<(usize, FaultForm)> = Vec::new();
         for index in chosen {
             places.extend(self.forms(kind, *index).into_iter().map(|form| (*index, form)));
         }
@@ -197,13 +208,20 @@ impl<'a> Survey<'a> {
         ranked.map(|(rank, (index, form))| self.trial(step, kind, index, form, rank)).collect()
     }
 
-    fn trial(&self, step: &Step, kind: Kind, index: usize, form: Form, rank: usize) -> Trial {
+    fn trial(
+        &self,
+        step: &Step,
+        kind: SweptFaultKind,
+        index: usize,
+        form: FaultForm,
+        rank: usize,
+    ) -> SweptFault {
         let point = &self.steps.points[index];
         let next = match form {
-            Form::InWait(_) => Some(point),
+            FaultForm::InWait(_) => Some(point),
             _ => self.next_effect(step, index),
         };
-        Trial {
+        SweptFault {
             kind,
             point: point.clone(),
             role: step.role.clone(),
@@ -213,41 +231,42 @@ impl<'a> Survey<'a> {
             is_at_reply: self.steps.step_of(index).is_none(),
             after_ns: 0,
             form,
-            timing: Timing::default(),
+            timing: LoadTiming::default(),
             stands_for: Vec::new(),
         }
     }
 
     /// The forms in which a kind of fault is tried at a point.
-    fn forms(&self, kind: Kind, index: usize) -> Vec<Form> {
-        let Observed { inputs, roles, .. } = self.observed;
+    fn forms(&self, kind: SweptFaultKind, index: usize) -> Vec<FaultForm> {
+        let ObservedRun { inputs, roles, .. } = self.observed;
         let point = &self.steps.points[index];
         let is_mail = server_of(point).is_some_and(|server| roles.is_mail_server(server));
         match (kind, inputs.current(point.at_ns)) {
             // A mail server that answers with an error has not taken the mail.
-            (Kind::ErrorReply, _) if is_mail => vec![Form::Usual],
-            (Kind::ErrorReply, _) => vec![Form::Usual, Form::AfterEffect],
-            (Kind::Overlap, Some(held)) => {
-                let copy = inputs.can_be_copied(held, self.gets_requests).then_some(Form::Usual);
+            (SweptFaultKind::ErrorReply, _) if is_mail => vec![FaultForm::Usual],
+            (SweptFaultKind::ErrorReply, _) => vec![FaultForm::Usual, FaultForm::AfterEffect],
+            (SweptFaultKind::Overlap, Some(held)) => {
+                let copy =
+                    inputs.can_be_copied(held, self.gets_requests).then_some(FaultForm::Usual);
                 let mut rivals = inputs.rivals(held);
                 // A program has many transactions that only read.
                 if is_lock(point) && !self.follows_read(index) {
                     rivals.truncate(1);
                 }
-                let others = rivals.into_iter().map(|id| Form::With(id.to_string()));
+                let others = rivals.into_iter().map(|id| FaultForm::With(id.to_string()));
                 copy.into_iter().chain(others).collect()
             }
-            (Kind::Overlap, None) => vec![Form::Usual],
+            (SweptFaultKind::Overlap, None) => vec![FaultForm::Usual],
             (
-                Kind::Crash
-                | Kind::LostReply
-                | Kind::PowerLoss
-                | Kind::LostRequest
-                | Kind::Stop
-                | Kind::MachineLoss
-                | Kind::Pause,
+                SweptFaultKind::Crash
+                | SweptFaultKind::LostReply
+                | SweptFaultKind::PowerLoss
+                | SweptFaultKind::LostRequest
+                | SweptFaultKind::Stop
+                | SweptFaultKind::MachineLoss
+                | SweptFaultKind::Pause,
                 _,
-            ) => vec![Form::Usual],
+            ) => vec![FaultForm::Usual],
         }
     }
 
@@ -259,7 +278,7 @@ impl<'a> Survey<'a> {
         candidates: &[usize],
         at_all: bool,
         rank: usize,
-    ) -> Vec<Trial> {
+    ) -> Vec<SweptFault> {
         let mut by_outcome: BTreeMap<Keeps, Vec<usize>> = BTreeMap::new();
         for index in candidates {
             for keeps in self.observed.points.partial_outcomes.get(index).into_iter().flatten() {
@@ -276,8 +295,14 @@ impl<'a> Survey<'a> {
         for (keeps, indices) in groups {
             let middle = (indices.len() - 1) / 2;
             for index in if at_all { &indices[..] } else { &indices[middle..=middle] } {
-                let form = Form::Keeping(keeps);
-                trials.push(self.trial(step, Kind::PowerLoss, *index, form, rank + trials.len()));
+                let form = FaultForm::Keeping(keeps);
+                trials.push(self.trial(
+                    step,
+                    SweptFaultKind::PowerLoss,
+                    *index,
+                    form,
+                    rank + trials.len(),
+                ));
             }
         }
         trials
@@ -286,11 +311,11 @@ impl<'a> Survey<'a> {
     /// The overlaps at the other points of a step that act on what the program has just read. Whether
     /// two inputs race can depend on data that only the program has, so each input meets its rivals
     /// there, and the next one first. `rank` is that of the first trial.
-    pub fn other_overlaps(&self, step: &Step, chosen: &[usize], rank: usize) -> Vec<Trial> {
+    pub fn other_overlaps(&self, step: &Step, chosen: &[usize], rank: usize) -> Vec<SweptFault> {
         let inputs = self.observed.inputs;
         let mut places = Vec::new();
         let mut earlier: BTreeMap<usize, usize> = BTreeMap::new();
-        for index in self.candidates(step, Kind::Overlap) {
+        for index in self.candidates(step, SweptFaultKind::Overlap) {
             if !self.follows_read(index) {
                 continue;
             }
@@ -304,7 +329,7 @@ impl<'a> Survey<'a> {
         }
         places.sort_by_key(|(order, ..)| *order);
         let trial = |((_, index, id), rank): ((_, usize, &str), usize)| {
-            self.trial(step, Kind::Overlap, index, Form::With(id.to_string()), rank)
+            self.trial(step, SweptFaultKind::Overlap, index, FaultForm::With(id.to_string()), rank)
         };
         places.into_iter().zip(rank..).map(trial).collect()
     }
@@ -327,24 +352,24 @@ impl<'a> Survey<'a> {
             };
         }
         let is_own_request = |it: &&Point| {
-            it.node == point.node && server_of(it).is_some() && !is_named(it, &WITHOUT_DATA)
+            it.node == point.node && server_of(it).is_some() && !it.sends_only(&WITHOUT_DATA)
         };
         !is_read(point) && points[..index].iter().rfind(is_own_request).is_some_and(is_read)
     }
 
     /// SIGTERM in a wait that ends with this step, as that for a batch does. A crash there leaves what one
     /// after the previous step leaves, but a handler of SIGTERM may save what is only in memory.
-    pub fn stop_in_wait(&self, step: &Step, rank: usize) -> Option<Trial> {
+    pub fn stop_in_wait(&self, step: &Step, rank: usize) -> Option<SweptFault> {
         let points = self.steps.points;
         let follows_wait = |index: &usize| {
             let previous_ns = self.previous(*index).map_or(0, |previous| previous.at_ns);
             points[*index].action.has_effect() && points[*index].at_ns - previous_ns >= WAIT_MIN_NS
         };
         let waits: Vec<usize> =
-            self.candidates(step, Kind::Stop).into_iter().filter(follows_wait).collect();
+            self.candidates(step, SweptFaultKind::Stop).into_iter().filter(follows_wait).collect();
         let index = *waits.get(waits.len() / 2)?;
-        let form = Form::InWait(points[index].at_ns - BEFORE_STEP_NS);
-        Some(self.trial(step, Kind::Stop, index, form, rank))
+        let form = FaultForm::InWait(points[index].at_ns - BEFORE_STEP_NS);
+        Some(self.trial(step, SweptFaultKind::Stop, index, form, rank))
     }
 }
 
@@ -358,19 +383,9 @@ fn server_of(point: &Point) -> Option<&str> {
     matches!(point.action, Action::Send(_)).then_some(&peer.host)
 }
 
-pub fn is_disconnect(point: &Point) -> bool {
-    is_named(point, &[DISCONNECT])
-}
-
 fn is_read(point: &Point) -> bool {
     let Action::Send(Message::Named(name)) = &point.action else { return false };
     name.split([' ', ',']).any(|word| READS.contains(&word))
-}
-
-/// Whether a point sends only these commands.
-fn is_named(point: &Point, commands: &[&str]) -> bool {
-    let Action::Send(Message::Named(name)) = &point.action else { return false };
-    name.split(", ").all(|part| commands.contains(&part.split(' ').next().unwrap_or(part)))
 }
 
 /// Whether one of the user's programs receives something from aftermath's client at a point.

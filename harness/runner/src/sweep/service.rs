@@ -1,20 +1,20 @@
 //! The sweep of a service: one run from the start for each crash point.
 
-use aftermath_core::faults::FaultEntry;
+use crate::explore::crash_points::{CrashPoint, DOWN_NS, crash_points};
+use crate::subject::activity::Activity;
+use crate::subject::generated::{of_seed, with_faults};
+use crate::subject::references::ReferenceCache;
+use crate::subject::{Subject, of_service};
+use aftermath_core::faults::{self, FaultEntry};
 use aftermath_core::seed::Seed;
+use aftermath_judge::plan::settled_service;
+use aftermath_judge::record::RunId;
+use aftermath_judge::threads::in_order;
 use aftermath_record::record::{Record, RunIdentity};
 use aftermath_record::timeline::Timeline;
-use aftermath_reports::sweep::{Crash, CrashTable};
-use aftermath_runner::explore::crash_points::{CrashPoint, crash_points};
-use aftermath_runner::judge::record::RunId;
-use aftermath_runner::plan::settled_service;
-use aftermath_runner::subject::activity::Activity;
-use aftermath_runner::subject::generated::{of_seed, with_faults};
-use aftermath_runner::subject::references::ReferenceCache;
-use aftermath_runner::subject::{Subject, of_service};
-use aftermath_runner::threads::in_order;
 use aftermath_scenario::Heading;
 use aftermath_scenario::config::{Expect, Scenario, ServiceCase};
+use aftermath_systems::claim::FaultKind;
 use aftermath_systems::protocol::Nanos;
 use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -26,6 +26,19 @@ pub struct Crashes {
     pub down_ns: Nanos,
     /// The most points; all if not set.
     pub limit: Option<usize>,
+}
+
+/// The kinds of crashes that a sweep has unless the user names others.
+const DEFAULT_KINDS: [FaultKind; 2] = [FaultKind::ProcessCrash, FaultKind::PowerLoss];
+
+impl Crashes {
+    /// The crashes of the `named` kinds, each once; the default ones if none is named.
+    pub fn new(named: &[FaultKind], down_ns: Option<Nanos>, limit: Option<usize>) -> Crashes {
+        let chosen = if named.is_empty() { &DEFAULT_KINDS[..] } else { named };
+        let all = DEFAULT_KINDS.into_iter().chain([FaultKind::MachineLoss]);
+        let kinds = all.filter(|kind| chosen.contains(kind)).map(faults::of).collect();
+        Crashes { kinds, down_ns: down_ns.unwrap_or(DOWN_NS), limit }
+    }
 }
 
 /// The sweep of one case under one variant.
@@ -109,21 +122,18 @@ impl<'a> ServiceSweep<'a> {
         self.with_subject(nth, |subject, _| subject.to_toml(&heading))
     }
 
-    /// The table of the records that [`ServiceSweep::run`] returned.
-    pub fn table(&self, records: &[Record]) -> CrashTable<'_> {
-        let points = self.own.iter().map(|nth| &self.points[*nth]);
-        let crashes = points.zip(records).map(|(point, record)| Crash {
-            point: &point.kind,
-            fault: point.fault.settings.entry().name,
-            status: record.status,
-        });
-        CrashTable {
-            variant: self.case.config.label(),
-            case: &self.case.name,
-            seed: self.seed,
-            crashes: crashes.collect(),
-            possible: self.all,
-        }
+    pub fn case(&self) -> &ServiceCase {
+        &self.case
+    }
+
+    /// The points of the runs that [`ServiceSweep::run`] makes, in their order.
+    pub fn points(&self) -> impl Iterator<Item = &CrashPoint> {
+        self.own.iter().map(|nth| &self.points[*nth])
+    }
+
+    /// The number of crash points, those that the limit and the shard leave out included.
+    pub fn possible_runs(&self) -> usize {
+        self.all
     }
 
     /// Calls `then` with the subject and the id of the nth run, whose stratum is that number.

@@ -30,14 +30,14 @@ const NEEDED: usize = 3;
 
 /// Where one run has its fault.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub enum Instant<'a> {
+pub enum FaultPlacement<'a> {
     At { at_ns: Nanos, weight_ppm: u32 },
     After(&'a Point),
 }
 
-pub struct Chosen<'a> {
+pub struct ChosenInstants<'a> {
     /// In the order of their times.
-    pub instants: Vec<Instant<'a>>,
+    pub instants: Vec<FaultPlacement<'a>>,
     /// Whether the program has a cycle, and each of its bursts has the instants that it needs.
     pub is_whole: bool,
     /// Whether the window has only the first checkpoint, with less input before it than later ones may have.
@@ -54,11 +54,11 @@ struct Burst {
     is_opaque: bool,
 }
 
-impl Instant<'_> {
+impl FaultPlacement<'_> {
     pub fn at_ns(&self) -> Nanos {
         match self {
-            Instant::At { at_ns, .. } => *at_ns,
-            Instant::After(point) => point.at_ns,
+            FaultPlacement::At { at_ns, .. } => *at_ns,
+            FaultPlacement::After(point) => point.at_ns,
         }
     }
 }
@@ -70,7 +70,7 @@ pub fn choose<'a>(
     window: Range<Nanos>,
     input_gap_ns: Nanos,
     count: usize,
-) -> Chosen<'a> {
+) -> ChosenInstants<'a> {
     let bursts = bursts(points, &window, INPUTS_BETWEEN * input_gap_ns);
     let room = count - 2 - count / 3;
     // Each burst gets its most telling call before any gets a second one.
@@ -94,9 +94,11 @@ pub fn choose<'a>(
     }
     let period_ns = bursts.first().map(|burst| burst.period_ns);
     instants.extend(spread(&window, period_ns, (count - 2 - instants.len()) as u64));
-    instants.extend([window.start, window.end].map(|at_ns| Instant::At { at_ns, weight_ppm: 0 }));
-    instants.sort_by_key(Instant::at_ns);
-    Chosen { instants, is_whole, lacks_full_cycle: lacks_full_cycle(&bursts, points) }
+    instants.extend(
+        [window.start, window.end].map(|at_ns| FaultPlacement::At { at_ns, weight_ppm: 0 }),
+    );
+    instants.sort_by_key(FaultPlacement::at_ns);
+    ChosenInstants { instants, is_whole, lacks_full_cycle: lacks_full_cycle(&bursts, points) }
 }
 
 /// A program's timer starts before its input does, so its first cycle may replay less than the others.
@@ -190,24 +192,33 @@ fn instants_around<'a>(
     burst: &Burst,
     points: &[&'a Point],
     input_gap_ns: Nanos,
-) -> Vec<Instant<'a>> {
+) -> Vec<FaultPlacement<'a>> {
     let before = |index: usize| {
         let at_ns = points[index].at_ns;
         match points[..index].last() {
-            Some(previous) if at_ns - previous.at_ns <= input_gap_ns => Instant::After(previous),
+            Some(previous) if at_ns - previous.at_ns <= input_gap_ns => {
+                FaultPlacement::After(previous)
+            }
             // A job that only reads files makes no call between its checkpoints.
-            _ => Instant::At { at_ns: at_ns.saturating_sub(input_gap_ns / 2), weight_ppm: 0 },
+            _ => {
+                FaultPlacement::At { at_ns: at_ns.saturating_sub(input_gap_ns / 2), weight_ppm: 0 }
+            }
         }
     };
     let last = burst.calls[burst.calls.len() - 1];
-    let mut instants = vec![before(burst.calls[0]), before(last), Instant::After(points[last])];
+    let mut instants =
+        vec![before(burst.calls[0]), before(last), FaultPlacement::After(points[last])];
     instants.extend(burst.calls.iter().rev().map(|index| before(*index)));
     instants
 }
 
 /// Spreads instants evenly over the end of a window. They cover whole periods, and no two have the
 /// same phase.
-fn spread(window: &Range<Nanos>, period_ns: Option<Nanos>, count: u64) -> Vec<Instant<'static>> {
+fn spread(
+    window: &Range<Nanos>,
+    period_ns: Option<Nanos>,
+    count: u64,
+) -> Vec<FaultPlacement<'static>> {
     let mut length_ns = window.end - window.start;
     if let Some(period_ns) = period_ns.filter(|ns| (1..=length_ns).contains(ns)) {
         let shares_factor = |cycles: u64| {
@@ -218,7 +229,7 @@ fn spread(window: &Range<Nanos>, period_ns: Option<Nanos>, count: u64) -> Vec<In
     }
     let weight_ppm = WHOLE_WEIGHT / count as u32;
     let at_ns = |nth| window.end - length_ns + length_ns * (2 * nth + 1) / (2 * count);
-    (0..count).map(|nth| Instant::At { at_ns: at_ns(nth), weight_ppm }).collect()
+    (0..count).map(|nth| FaultPlacement::At { at_ns: at_ns(nth), weight_ppm }).collect()
 }
 
 #[cfg(test)]
@@ -246,8 +257,8 @@ mod tests {
     fn followed(points: &[Point]) -> (Vec<Nanos>, bool) {
         let chosen = choose(&Vec::from_iter(points), SECOND..8 * SECOND, GAP_NS, 16);
         assert_eq!(chosen.instants.len(), 16);
-        let at_points = chosen.instants.iter().filter(|it| matches!(it, Instant::After(_)));
-        (at_points.map(Instant::at_ns).collect(), chosen.is_whole)
+        let at_points = chosen.instants.iter().filter(|it| matches!(it, FaultPlacement::After(_)));
+        (at_points.map(FaultPlacement::at_ns).collect(), chosen.is_whole)
     }
 
     #[test]
@@ -268,7 +279,7 @@ mod tests {
         let mut points = job(2 * SECOND, &[Action::Send(Message::Named("COMMIT".into()))]);
         points.retain(|point| matches!(point.action, Action::Send(_)));
         let chosen = choose(&Vec::from_iter(&points), SECOND..8 * SECOND, GAP_NS, 16);
-        let before = Instant::At { at_ns: 6 * SECOND + 1 - GAP_NS / 2, weight_ppm: 0 };
+        let before = FaultPlacement::At { at_ns: 6 * SECOND + 1 - GAP_NS / 2, weight_ppm: 0 };
         assert!(chosen.instants.contains(&before));
     }
 

@@ -1,70 +1,42 @@
-//! The sweep of a deterministic cluster: a fault at every step of its programs.
-//!
-//! A first run without faults lists the points of all nodes. Each trial then repeats that run from
-//! the start, with one fault at one point. A second fault is planned in the same way, from the
-//! points of the run with the first.
-//!
-//! | module | contents |
-//! |---|---|
-//! | `plan` | decides which faults are tried at which steps |
-//! | `recovery` | does the same for a second fault |
-//! | `survey` | finds the points at which a kind of fault can come |
-//! | `choice` | chooses the points of a step that stand for all of them |
-//! | `inputs` | finds the inputs that are about the same thing |
-//! | `late` | finds the steps that come only after the inputs |
-//! | `twins` | makes one trial of those that leave the same state |
-//! | `not_tried` | says what is left out |
-//! | `trial` | the types that these share |
+//! The sweep of one case: its first run, and the runs that repeat it with faults.
 
-mod choice;
-mod inputs;
-mod late;
-mod not_tried;
-mod plan;
-mod recovery;
-mod survey;
-#[cfg(test)]
-mod tests;
-mod trial;
-mod twins;
-
+use super::fault::{FaultForm, SweptFault, SweptFaultKind};
+use super::plan::CaseSweepPlan;
+use super::recovery::RecoveryRun;
+use super::settings::CaseSweepSettings;
+use super::survey::ObservedRun;
+use crate::explore::cluster_search::aimed_cluster;
+use crate::explore::real_runs::RealRuns;
+use crate::subject::Subject;
+use crate::subject::generated::{of_seed, with_faults};
+use crate::subject::masking::mask_record;
+use crate::subject::recorded::RecordedSubject;
+use crate::subject::references::ReferenceCache;
+use aftermath_application::targets::inputs::RelatedInputs;
+use aftermath_application::targets::late::{self, LoadTiming};
 use aftermath_core::cluster::ClusterSpec;
 use aftermath_core::computing::EarlierCharges;
 use aftermath_core::faults::{self, FaultSettings, Keeps, Rival};
 use aftermath_core::points::Action;
 use aftermath_core::seed::Seed;
 use aftermath_core::workload::Recorded;
+use aftermath_judge::history::shown_points;
+use aftermath_judge::plan::settled_service;
+use aftermath_judge::plan::swarm::hosts::host;
+use aftermath_judge::record::RunId;
+use aftermath_judge::steps::Roles;
 use aftermath_record::history::kind;
 use aftermath_record::program_steps::{ProgramSteps, StepFault};
 use aftermath_record::record::{Record, Status};
-use aftermath_runner::explore::cluster_search::aimed_cluster;
-use aftermath_runner::explore::real_runs::RealRuns;
-use aftermath_runner::judge::history::shown_points;
-use aftermath_runner::judge::record::RunId;
-use aftermath_runner::plan::settled_service;
-use aftermath_runner::plan::swarm::hosts::host;
-use aftermath_runner::steps::Roles;
-use aftermath_runner::subject::Subject;
-use aftermath_runner::subject::generated::{of_seed, with_faults};
-use aftermath_runner::subject::masking::mask_record;
-use aftermath_runner::subject::recorded::RecordedSubject;
-use aftermath_runner::subject::references::ReferenceCache;
 use aftermath_scenario::config::{
     Expect, FaultAt, FaultConfig, PointNodes, Scenario, ServiceCase, ServiceConfig,
 };
 use aftermath_scenario::values::Time;
 use aftermath_scenario::{Heading, Secrets, write_service};
 use aftermath_systems::protocol::{Nanos, SECOND};
-use inputs::Inputs;
-pub use plan::Plan;
-use recovery::Recovery;
 use std::borrow::Cow;
-use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::{Arc, OnceLock};
-use survey::Observed;
-use trial::{Form, Timing};
-pub use trial::{Kind, Scope, Trial};
 
 /// How long a crashed node stays down, unless its role has `restart`, ns.
 const DOWN_NS: Nanos = SECOND;
@@ -79,53 +51,38 @@ const HOLD_NS: Nanos = SECOND;
 /// `workload.after` that is higher than the last, ns.
 const LONGER_AFTER_NS: [Nanos; 3] = [5 * SECOND, 20 * SECOND, 80 * SECOND];
 
-/// What a sweep does with each case.
-#[derive(Clone, Default)]
-pub struct Settings {
-    pub scope: Scope,
-    /// Whether the faults of the scenario stay in every run.
-    pub keeps_faults: bool,
-    /// How long a crashed node stays down, ns.
-    pub down_ns: Option<Nanos>,
-    /// The same for the first of two faults.
-    pub first_down_ns: Option<Nanos>,
-    pub pause_ns: Option<Nanos>,
-    /// The kinds of the first and of the second of two faults; both are empty for single faults.
-    pub first_kinds: BTreeSet<Kind>,
-    pub second_kinds: BTreeSet<Kind>,
-}
-
 /// The sweep of one case.
-pub struct ClusterSweep<'a> {
+pub struct CaseSweep<'a> {
     scenario: &'a Scenario,
     /// It has the faults that stay in every run, and no expectation: that is about the written run.
     case: ServiceCase,
     spec: &'a ClusterSpec,
     seed: u64,
-    settings: Settings,
+    settings: CaseSweepSettings,
     /// Whether the case has faults that the runs leave out.
     drops_faults: bool,
-    /// Those of the first run, which the others take until their faults come.
+    /// CPU times measured in the run without faults. Later runs reuse them up to their fault, so
+    /// that they reach it at the same instant.
     charges: OnceLock<Arc<EarlierCharges>>,
 }
 
 /// A run with one or two faults at steps.
-pub struct Tried {
+pub struct FaultRun {
     pub record: Record,
     /// The second faults to add to its fault, if it has one and has held.
-    pub seconds: Vec<Trial>,
+    pub seconds: Vec<SweptFault>,
     /// Whether a part of its recovery came too late for a second fault.
     pub misses_recovery: bool,
 }
 
-impl<'a> ClusterSweep<'a> {
+impl<'a> CaseSweep<'a> {
     /// # Errors
     /// Returns why the case cannot be run on this machine.
     pub fn new(
         scenario: &'a Scenario,
         case: &'a ServiceCase,
         seed: u64,
-        settings: Settings,
+        settings: CaseSweepSettings,
     ) -> Result<Self, String> {
         let spec = case.config.cluster().ok_or("only a cluster has steps")?;
         if settings.keeps_faults && aimed_cluster(case).is_some() {
@@ -147,7 +104,7 @@ impl<'a> ClusterSweep<'a> {
         let written = ServiceCase { config, expect, draws: None, generated: None, ..case.clone() };
         let case = with_faults(scenario, &written, faults);
         let charges = OnceLock::new();
-        let sweep = ClusterSweep { scenario, case, spec, seed, settings, drops_faults, charges };
+        let sweep = CaseSweep { scenario, case, spec, seed, settings, drops_faults, charges };
         let checked = sweep.subject(&sweep.case).preflight(sweep.id(0));
         checked.map_err(|why| why.to_string())?;
         Ok(sweep)
@@ -159,11 +116,11 @@ impl<'a> ClusterSweep<'a> {
 
     /// Makes the first run, and plans the trials. Unless that run has held, there are none: a
     /// trial could not tell what its own fault has done.
-    pub fn survey(&self, folders: &RealRuns) -> (Record, Plan) {
+    pub fn survey(&self, folders: &RealRuns) -> (Record, CaseSweepPlan) {
         let (mut record, run) = self.run(&self.case, 0, folders);
         self.charges.get_or_init(|| Arc::new(EarlierCharges::of_run(&run.usage)));
         let scope = &self.settings.scope;
-        let mut plan = self.observe(&run, |observed| Plan::new(observed, scope));
+        let mut plan = self.observe(&run, |observed| CaseSweepPlan::new(observed, scope));
         let is_held = record.status == Status::Held;
         if is_held {
             self.add_late_steps(&mut plan, &run);
@@ -190,11 +147,12 @@ impl<'a> ClusterSweep<'a> {
     }
 
     /// Plans the trials at the steps that an application makes only after its inputs.
-    fn add_late_steps(&self, plan: &mut Plan, first_run: &Recorded) {
+    fn add_late_steps(&self, plan: &mut CaseSweepPlan, first_run: &Recorded) {
         let Some(application) = &self.spec.application else { return };
         let scope = &self.settings.scope;
         let run_with = |timing| self.run(&self.case_timed(timing), 0, &RealRuns::default()).1;
-        let timers = late::timers(first_run, &Roles::of(self.spec), &plan.nodes, scope);
+        let timers =
+            late::timers(first_run, &Roles::of(self.spec), &plan.nodes, |step| scope.selects(step));
         plan.late.extend(timers.iter().flat_map(|timer| timer.steps.clone()));
         for timer in timers.iter().take(late::TIMERS_MAX) {
             let mut timing = timer.timing(application);
@@ -209,21 +167,21 @@ impl<'a> ClusterSweep<'a> {
     }
 
     /// Gives the planning what it needs of a run.
-    fn observe<T>(&self, run: &Recorded, plan: impl FnOnce(Observed) -> T) -> T {
-        let inputs = &Inputs::of(self.spec.application.as_ref(), &run.history);
-        plan(Observed { points: &run.points, roles: &Roles::of(self.spec), inputs })
+    fn observe<T>(&self, run: &Recorded, plan: impl FnOnce(ObservedRun) -> T) -> T {
+        let inputs = &RelatedInputs::of(self.spec.application.as_ref(), &run.history);
+        plan(ObservedRun { points: &run.points, roles: &Roles::of(self.spec), inputs })
     }
 
     /// Makes the run with these faults, in their order. `stratum` tells it from the other runs.
     pub fn try_faults(
         &self,
-        plan: &Plan,
-        trials: &[&Trial],
+        plan: &CaseSweepPlan,
+        trials: &[&SweptFault],
         stratum: u32,
         folders: &RealRuns,
-    ) -> Tried {
+    ) -> FaultRun {
         let (record, run) = self.run(&self.case_with(trials), stratum, folders);
-        let mut tried = Tried { record, seconds: Vec::new(), misses_recovery: false };
+        let mut tried = FaultRun { record, seconds: Vec::new(), misses_recovery: false };
         if let [first] = trials
             && tried.record.status == Status::Held
             && self.is_first_of_pairs(first)
@@ -231,8 +189,8 @@ impl<'a> ClusterSweep<'a> {
             self.plan_seconds(plan, first, &run, &mut tried);
         }
         let secrets = self.subject(&self.case).secrets();
-        let is_as_planned = |trial: &&Trial| {
-            matches!(trial.form, Form::InWait(_))
+        let is_as_planned = |trial: &&SweptFault| {
+            matches!(trial.form, FaultForm::InWait(_))
                 || run.points.triggers.values().any(|at| *at == trial.point)
         };
         if let Some(history) = &mut tried.record.history {
@@ -243,7 +201,7 @@ impl<'a> ClusterSweep<'a> {
                 history.notes.push(LATE_RECOVERY.to_string());
             }
             describe(&mut history.steps, trials, &secrets);
-            if let [Trial { form: Form::InWait(at_ns), point, .. }] = trials {
+            if let [SweptFault { form: FaultForm::InWait(at_ns), point, .. }] = trials {
                 let list = &run.points.list;
                 let last = list.iter().rfind(|it| it.node == point.node && it.at_ns <= *at_ns);
                 history.steps.points = shown_points(list, last.as_slice());
@@ -256,29 +214,36 @@ impl<'a> ClusterSweep<'a> {
 
     /// Finds the second faults for the run with `first`, which is `run`. A fault can only
     /// come during the load, so the load is lengthened until it covers the recovery.
-    fn plan_seconds(&self, plan: &Plan, first: &Trial, run: &Recorded, tried: &mut Tried) {
-        let Settings { scope, second_kinds, .. } = &self.settings;
+    fn plan_seconds(
+        &self,
+        plan: &CaseSweepPlan,
+        first: &SweptFault,
+        run: &Recorded,
+        tried: &mut FaultRun,
+    ) {
+        let CaseSweepSettings { scope, second_kinds, .. } = &self.settings;
         let mut after_ns = self.case.config.load_times().map_or(0, |load| load.after_ns);
         let mut run = Cow::Borrowed(run);
         loop {
             tried.misses_recovery =
-                self.observe(&run, |it| Recovery::new(plan, it, &first.point).outlasts_load());
+                self.observe(&run, |it| RecoveryRun::new(plan, it, &first.point).outlasts_load());
             if !tried.misses_recovery {
                 break;
             }
             let longer_ns = LONGER_AFTER_NS.into_iter().find(|longer_ns| *longer_ns > after_ns);
             let Some(longer_ns) = longer_ns else { break };
             after_ns = longer_ns;
-            let case = self.case_with(&[&Trial { after_ns, ..first.clone() }]);
+            let case = self.case_with(&[&SweptFault { after_ns, ..first.clone() }]);
             run = Cow::Owned(self.run(&case, 0, &RealRuns::default()).1);
         }
-        let trials = self
-            .observe(&run, |it| Recovery::new(plan, it, &first.point).trials(scope, second_kinds));
-        tried.seconds = trials.into_iter().map(|trial| Trial { after_ns, ..trial }).collect();
+        let trials = self.observe(&run, |it| {
+            RecoveryRun::new(plan, it, &first.point).trials(scope, second_kinds)
+        });
+        tried.seconds = trials.into_iter().map(|trial| SweptFault { after_ns, ..trial }).collect();
     }
 
     /// A scenario that repeats the run with these faults, for a file in `directory`.
-    pub fn to_toml(&self, trials: &[&Trial], directory: &Path) -> String {
+    pub fn to_toml(&self, trials: &[&SweptFault], directory: &Path) -> String {
         let seeds = self.seed..self.seed.saturating_add(1);
         let heading = Heading { about: "", seeds, expect: &Expect::default(), directory };
         write_service(&heading, &self.case_with(trials).config)
@@ -286,8 +251,8 @@ impl<'a> ClusterSweep<'a> {
 
     /// Whether a trial gets second faults if it holds. A crash at a reply leaves what one at its
     /// request leaves, so only that one does.
-    pub fn is_first_of_pairs(&self, trial: &Trial) -> bool {
-        let is_at_step = !trial.is_at_reply || trial.kind == Kind::LostReply;
+    pub fn is_first_of_pairs(&self, trial: &SweptFault) -> bool {
+        let is_at_step = !trial.is_at_reply || trial.kind == SweptFaultKind::LostReply;
         self.settings.first_kinds.contains(&trial.kind) && is_at_step
     }
 
@@ -308,7 +273,7 @@ impl<'a> ClusterSweep<'a> {
         RunId { seed: self.seed, stratum: Some(stratum) }
     }
 
-    fn case_timed(&self, Timing { delay_ns, length_ns }: Timing) -> ServiceCase {
+    fn case_timed(&self, LoadTiming { delay_ns, length_ns }: LoadTiming) -> ServiceCase {
         let mut case = self.case.clone();
         case.config.charges = self.charges.get().cloned().unwrap_or_default();
         if delay_ns > 0 {
@@ -318,7 +283,7 @@ impl<'a> ClusterSweep<'a> {
         case
     }
 
-    fn case_with(&self, trials: &[&Trial]) -> ServiceCase {
+    fn case_with(&self, trials: &[&SweptFault]) -> ServiceCase {
         let mut case = self.case_timed(trials.first().map(|it| it.timing).unwrap_or_default());
         for (place, trial) in trials.iter().enumerate() {
             case.config.faults.push(self.fault(trial, place == 0));
@@ -327,32 +292,39 @@ impl<'a> ClusterSweep<'a> {
         case
     }
 
-    fn fault(&self, trial: &Trial, is_first: bool) -> FaultConfig {
-        let Trial { kind, point, role, form, .. } = trial;
+    fn fault(&self, trial: &SweptFault, is_first: bool) -> FaultConfig {
+        let SweptFault { kind, point, role, form, .. } = trial;
         let entry = faults::ALL.iter().find(|entry| entry.name == kind.name());
         let mut settings = match form {
-            Form::Usual | Form::InWait(_) | Form::Keeping(_) => {
+            FaultForm::Usual | FaultForm::InWait(_) | FaultForm::Keeping(_) => {
                 (entry.expect("each kind names a fault").default)()
             }
-            Form::AfterEffect => FaultSettings::error_after_effect(),
-            Form::With(id) => FaultSettings::overlap_with(Rival::Named(id)),
+            FaultForm::AfterEffect => FaultSettings::error_after_effect(),
+            FaultForm::With(id) => FaultSettings::overlap_with(Rival::Named(id)),
         };
-        settings.set_keeps(if let Form::Keeping(keeps) = form { *keeps } else { Keeps::Synced });
-        let Settings { down_ns, first_down_ns, pause_ns, .. } = self.settings;
+        settings.set_keeps(if let FaultForm::Keeping(keeps) = form {
+            *keeps
+        } else {
+            Keeps::Synced
+        });
+        let CaseSweepSettings { down_ns, first_down_ns, pause_ns, .. } = self.settings;
         let chosen_ns = if is_first { first_down_ns.or(down_ns) } else { down_ns };
         let own_role = self.spec.roles.iter().find(|own| own.name == *role);
         let restart_ns = own_role.and_then(|role| role.restart_ns).filter(|ns| *ns > 0);
         let for_ns = match kind {
-            Kind::LostReply | Kind::LostRequest | Kind::ErrorReply => None,
-            Kind::Overlap => Some(HOLD_NS),
-            Kind::Pause => Some(pause_ns.or(chosen_ns).unwrap_or(PAUSE_NS)),
-            Kind::Crash | Kind::PowerLoss | Kind::Stop | Kind::MachineLoss => {
-                Some(chosen_ns.or(restart_ns).unwrap_or(DOWN_NS))
-            }
+            SweptFaultKind::LostReply
+            | SweptFaultKind::LostRequest
+            | SweptFaultKind::ErrorReply => None,
+            SweptFaultKind::Overlap => Some(HOLD_NS),
+            SweptFaultKind::Pause => Some(pause_ns.or(chosen_ns).unwrap_or(PAUSE_NS)),
+            SweptFaultKind::Crash
+            | SweptFaultKind::PowerLoss
+            | SweptFaultKind::Stop
+            | SweptFaultKind::MachineLoss => Some(chosen_ns.or(restart_ns).unwrap_or(DOWN_NS)),
         };
         let node = PointNodes::default();
         let at = match form {
-            Form::InWait(at_ns) => FaultAt::Instant(Time(*at_ns)),
+            FaultForm::InWait(at_ns) => FaultAt::Instant(Time(*at_ns)),
             _ => FaultAt::Step { step: point.name(), node, nth: Some(point.nth), during: None },
         };
         FaultConfig {
@@ -379,15 +351,15 @@ const LATE_RECOVERY: &str = "the node was still recovering, or still making new 
     load ended, so no second fault tried that part of the recovery; raise `workload.after`";
 
 /// Adds what only the sweep knows: the row of each fault, and what its node would have done next.
-fn describe(steps: &mut ProgramSteps, trials: &[&Trial], secrets: &Secrets) {
+fn describe(steps: &mut ProgramSteps, trials: &[&SweptFault], secrets: &Secrets) {
     for trial in trials {
-        let Trial { kind, point, before, is_at_reply, .. } = trial;
+        let SweptFault { kind, point, before, is_at_reply, .. } = trial;
         steps.trial.push(trial.cell());
         if trials.len() == 1 {
             steps.stands_for.clone_from(&trial.stands_for);
         }
         let name = secrets.mask(&point.name());
-        if let Form::InWait(at_ns) = trial.form {
+        if let FaultForm::InWait(at_ns) = trial.form {
             steps.faults.push(StepFault {
                 fault: kind.name().to_string(),
                 at_ns,

@@ -3,9 +3,6 @@
 //! A run without faults lists the calls of the programs. `instants` chooses from them, and each step is
 //! an ordinary run with the fault at one instant. `growth` then tells whether the input was long enough.
 
-mod growth;
-mod instants;
-
 use super::real_runs::RealRuns;
 use crate::explore::interrupt::INTERRUPTED;
 use crate::judge::record::RunId;
@@ -13,6 +10,8 @@ use crate::plan::swarm::hosts::end;
 use crate::subject::JudgedRun;
 use crate::subject::generated::with_faults;
 use crate::subject::recorded::RecordedSubject;
+use aftermath_application::targets::growth;
+use aftermath_application::targets::instants::{self, FaultPlacement};
 use aftermath_core::cluster::{ClusterSpec, FOLLOWER, LEADER};
 use aftermath_core::computing::EarlierCharges;
 use aftermath_core::points::{Action, FileChange, Point};
@@ -24,7 +23,6 @@ use aftermath_record::summary::noise;
 use aftermath_scenario::config::{FaultAt, PointNodes, Scenario, ServiceCase};
 use aftermath_scenario::values::Time;
 use aftermath_systems::protocol::Nanos;
-use instants::Instant;
 use std::ops::Range;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -109,8 +107,8 @@ impl<'a> SteppedApplication<'a> {
         let is_partial = is_cut_short || !chosen.is_whole || self.case.config.faults.len() > 1;
         for (JudgedRun { record, .. }, instant) in steps.iter_mut().zip(&chosen.instants) {
             let weight_ppm = match instant {
-                Instant::At { weight_ppm, .. } => *weight_ppm,
-                Instant::After(_) => 0,
+                FaultPlacement::At { weight_ppm, .. } => *weight_ppm,
+                FaultPlacement::After(_) => 0,
             };
             let at_ns = instant.at_ns();
             record.step = Some(Step {
@@ -136,15 +134,15 @@ impl<'a> SteppedApplication<'a> {
     }
 
     /// The case with its fault at one instant.
-    fn placed(&self, instant: &Instant) -> ServiceCase {
+    fn placed(&self, instant: &FaultPlacement) -> ServiceCase {
         let mut faults = self.case.config.faults.clone();
         let is_probed =
             faults[self.fault].place.names().any(|name| [LEADER, FOLLOWER].contains(&name));
         faults[self.fault].at = match instant {
-            Instant::At { at_ns, .. } => FaultAt::Instant(Time(*at_ns)),
+            FaultPlacement::At { at_ns, .. } => FaultAt::Instant(Time(*at_ns)),
             // A node that is halted at a step answers no probe.
-            Instant::After(point) if is_probed => FaultAt::Instant(Time(point.at_ns)),
-            Instant::After(point) => FaultAt::Step {
+            FaultPlacement::After(point) if is_probed => FaultAt::Instant(Time(point.at_ns)),
+            FaultPlacement::After(point) => FaultAt::Step {
                 step: point.name(),
                 node: PointNodes(vec![end(&point.node)]),
                 nth: Some(point.nth),

@@ -1,11 +1,11 @@
 //! Says what a sweep leaves out, and which option would add it. Each function returns clauses for
 //! the list below the table.
 
-use super::trial::{Kind, Scope};
+use super::fault::{SweepScope, SweptFaultKind};
 use aftermath_core::points::Points;
+use aftermath_judge::steps::{Roles, Step};
 use aftermath_record::program_steps::PlannedStep;
 use aftermath_record::words::{distinct, list, plural};
-use aftermath_runner::steps::{Roles, Step};
 use std::collections::BTreeSet;
 
 /// A list of steps in a sentence has at most so many names.
@@ -22,16 +22,17 @@ pub fn other_roles(steps: &[&Step]) -> Vec<String> {
 }
 
 /// Says which kinds of fault apply to some step and are not tried.
-pub fn other_kinds(steps: &[PlannedStep], scope: &Scope) -> Vec<String> {
-    let left_out =
-        Kind::ALL.into_iter().filter(|kind| kind.is_default() && !scope.kinds.contains(kind));
+pub fn other_kinds(steps: &[PlannedStep], scope: &SweepScope) -> Vec<String> {
+    let left_out = SweptFaultKind::ALL
+        .into_iter()
+        .filter(|kind| kind.is_default() && !scope.kinds.contains(kind));
     let applying = left_out.filter(|kind| steps.iter().any(|step| applies(*kind, step)));
     let names: Vec<String> = applying.map(|kind| kind.name().into()).collect();
     let mut clauses = Vec::new();
     if !names.is_empty() {
         clauses.push(format!("{}, which --faults leaves out", list(names)));
     }
-    if !scope.kinds.contains(&Kind::Pause) {
+    if !scope.kinds.contains(&SweptFaultKind::Pause) {
         clauses.push("pauses that outlast a lease: add --pause 60s".to_string());
     }
     clauses
@@ -39,16 +40,16 @@ pub fn other_kinds(steps: &[PlannedStep], scope: &Scope) -> Vec<String> {
 
 /// Says which roles lose no power because they seem to write nothing. Stores into a mapped file
 /// are no points, so only the user can know.
-pub fn without_disk(steps: &[PlannedStep], scope: &Scope) -> Option<String> {
-    let roles = roles_without(Kind::PowerLoss, steps);
+pub fn without_disk(steps: &[PlannedStep], scope: &SweepScope) -> Option<String> {
+    let roles = roles_without(SweptFaultKind::PowerLoss, steps);
     let is_missed = !roles.is_empty() && !scope.has_named_kinds;
     is_missed.then(|| format!("power loss of {}, where no write to a file was seen", list(roles)))
 }
 
 /// Says which roles get no SIGTERM, because it would only kill them.
-pub fn without_handler(steps: &[PlannedStep], scope: &Scope) -> Option<String> {
-    let roles = roles_without(Kind::Stop, steps);
-    let is_missed = !roles.is_empty() && scope.kinds.contains(&Kind::Stop);
+pub fn without_handler(steps: &[PlannedStep], scope: &SweepScope) -> Option<String> {
+    let roles = roles_without(SweptFaultKind::Stop, steps);
+    let is_missed = !roles.is_empty() && scope.kinds.contains(&SweptFaultKind::Stop);
     is_missed.then(|| {
         format!(
             "process-stop of {}, where no handler makes SIGTERM differ from a crash",
@@ -58,25 +59,29 @@ pub fn without_handler(steps: &[PlannedStep], scope: &Scope) -> Option<String> {
 }
 
 /// Says which of the other kinds of fault fit no step.
-pub fn without_steps(steps: &[PlannedStep], scope: &Scope, roles: &Roles) -> Vec<String> {
-    let why = |kind: Kind| match kind {
-        Kind::LostReply => Some("no step has a reply"),
-        Kind::LostRequest => Some("no step sends a request"),
-        Kind::ErrorReply => Some("no step calls a stand-in"),
-        Kind::Overlap if roles.is_application => Some("no step can be held up"),
-        Kind::Overlap => Some("it needs [inputs]"),
-        Kind::Crash | Kind::PowerLoss | Kind::Stop | Kind::MachineLoss | Kind::Pause => None,
+pub fn without_steps(steps: &[PlannedStep], scope: &SweepScope, roles: &Roles) -> Vec<String> {
+    let why = |kind: SweptFaultKind| match kind {
+        SweptFaultKind::LostReply => Some("no step has a reply"),
+        SweptFaultKind::LostRequest => Some("no step sends a request"),
+        SweptFaultKind::ErrorReply => Some("no step calls a stand-in"),
+        SweptFaultKind::Overlap if roles.is_application => Some("no step can be held up"),
+        SweptFaultKind::Overlap => Some("it needs [inputs]"),
+        SweptFaultKind::Crash
+        | SweptFaultKind::PowerLoss
+        | SweptFaultKind::Stop
+        | SweptFaultKind::MachineLoss
+        | SweptFaultKind::Pause => None,
     };
     let unused = scope.kinds.iter().filter(|kind| !steps.iter().any(|step| applies(**kind, step)));
     unused.filter_map(|kind| Some(format!("{}, since {}", kind.name(), why(*kind)?))).collect()
 }
 
-fn applies(kind: Kind, step: &PlannedStep) -> bool {
+fn applies(kind: SweptFaultKind, step: &PlannedStep) -> bool {
     step.faults.iter().any(|planned| planned.fault == kind.name())
 }
 
 /// The roles to none of whose steps a kind of fault applies.
-fn roles_without(kind: Kind, steps: &[PlannedStep]) -> Vec<String> {
+fn roles_without(kind: SweptFaultKind, steps: &[PlannedStep]) -> Vec<String> {
     let mut roles = distinct(steps.iter().map(|step| step.role.clone()));
     roles.retain(|role| !steps.iter().any(|step| step.role == *role && applies(kind, step)));
     roles

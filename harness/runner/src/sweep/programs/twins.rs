@@ -7,16 +7,16 @@
 //! The second holds only for a power loss that keeps nothing unsynced. A crash at
 //! a request and one at its reply are no twins: a server may cancel a request whose client is gone.
 
-use super::trial::{Form, Kind, Trial};
+use super::fault::{FaultForm, SweptFault, SweptFaultKind};
 use aftermath_core::points::{Action, FileChange, Point};
-use aftermath_runner::steps::WAIT_NS;
+use aftermath_judge::steps::WAIT_NS;
 use std::collections::BTreeMap;
 
 /// Leaves the first of each group of twins, which then stands for the others. `points` are those that
 /// the trials were planned from.
-pub fn merge(trials: Vec<Trial>, points: &[Point]) -> Vec<Trial> {
-    let mut merged: Vec<Trial> = Vec::new();
-    let mut places: BTreeMap<(Kind, usize), usize> = BTreeMap::new();
+pub fn merge(trials: Vec<SweptFault>, points: &[Point]) -> Vec<SweptFault> {
+    let mut merged: Vec<SweptFault> = Vec::new();
+    let mut places: BTreeMap<(SweptFaultKind, usize), usize> = BTreeMap::new();
     for trial in trials {
         let Some(origin) = origin(&trial, points) else {
             merged.push(trial);
@@ -33,8 +33,10 @@ pub fn merge(trials: Vec<Trial>, points: &[Point]) -> Vec<Trial> {
 
 /// The earliest point at which the fault of a trial leaves the same state; `None` for a kind of fault
 /// that has no twins.
-fn origin(trial: &Trial, points: &[Point]) -> Option<usize> {
-    if !matches!(trial.kind, Kind::Crash | Kind::PowerLoss) || trial.form != Form::Usual {
+fn origin(trial: &SweptFault, points: &[Point]) -> Option<usize> {
+    if !matches!(trial.kind, SweptFaultKind::Crash | SweptFaultKind::PowerLoss)
+        || trial.form != FaultForm::Usual
+    {
         return None;
     }
     let start = points.partition_point(|point| point.at_ns < trial.point.at_ns);
@@ -49,14 +51,14 @@ fn origin(trial: &Trial, points: &[Point]) -> Option<usize> {
 }
 
 /// Whether the first of the `rest` of the points adds nothing to what a fault at `previous` leaves.
-fn changes_nothing(kind: Kind, previous: &Point, rest: &[Point]) -> bool {
+fn changes_nothing(kind: SweptFaultKind, previous: &Point, rest: &[Point]) -> bool {
     let Action::File(change, file) = &rest[0].action else { return false };
     let written = Action::File(FileChange::Write, file.clone());
     match (kind, change) {
-        (Kind::Crash, FileChange::Sync) => previous.action == written,
+        (SweptFaultKind::Crash, FileChange::Sync) => previous.action == written,
         // A write to the shared folder survives, and so does one with `O_SYNC`, which no sync follows.
         // A message that was sent just before may or may not have left the node.
-        (Kind::PowerLoss, FileChange::Write) => {
+        (SweptFaultKind::PowerLoss, FileChange::Write) => {
             let mut own = rest.iter().filter(|point| point.node == previous.node);
             let next = own.find(|point| point.action != written).map(|point| &point.action);
             !file.starts_with("$RUN/")

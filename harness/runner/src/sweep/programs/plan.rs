@@ -1,14 +1,15 @@
 //! Plans the runs of a sweep from the points of a run without faults.
 
-use super::choice::Chosen;
-use super::late::is_work;
-use super::survey::{Observed, Survey, is_lock};
-use super::trial::{Kind, Scope, Timing, Trial};
+use super::choice::ChosenPoints;
+use super::fault::{SweepScope, SweptFault, SweptFaultKind};
+use super::survey::{ObservedRun, PointSurvey, is_lock};
 use super::{not_tried, twins};
+use aftermath_application::targets::late::LoadTiming;
 use aftermath_core::points::{Point, Points, Side};
+use aftermath_judge::steps::is_work;
+use aftermath_judge::steps::{Step, Steps};
 use aftermath_record::program_steps::{PlannedFault, PlannedStep, SweepPlan};
 use aftermath_record::words::plural;
-use aftermath_runner::steps::{Step, Steps};
 use std::collections::BTreeSet;
 
 /// A fault is tried at no more than so many points of a step, apart from those of a series.
@@ -18,10 +19,10 @@ const POINTS_OF_STEP_MAX: usize = 6;
 const OTHER_OVERLAPS_MAX: usize = 20;
 
 /// The plan of one case.
-pub struct Plan {
+pub struct CaseSweepPlan {
     pub table: SweepPlan,
     /// The first trial of every step and kind comes before the second of any.
-    pub trials: Vec<Trial>,
+    pub trials: Vec<SweptFault>,
     /// The nodes whose steps are tried.
     pub nodes: BTreeSet<String>,
     /// About how many runs it took to make this plan, reference runs included.
@@ -36,13 +37,13 @@ pub struct Plan {
     awaited: BTreeSet<String>,
 }
 
-impl Plan {
-    /// The plan for the steps of the load. [`Plan::finish`] says what it leaves out.
-    pub fn new(observed: Observed, scope: &Scope) -> Plan {
-        let Observed { points, roles, .. } = observed;
+impl CaseSweepPlan {
+    /// The plan for the steps of the load. [`CaseSweepPlan::finish`] says what it leaves out.
+    pub fn new(observed: ObservedRun, scope: &SweepScope) -> CaseSweepPlan {
+        let ObservedRun { points, roles, .. } = observed;
         let is_chosen = !scope.nodes.is_empty();
         let all = points.list.iter().chain(&points.after_load);
-        let mut plan = Plan {
+        let mut plan = CaseSweepPlan {
             table: SweepPlan::default(),
             trials: Vec::new(),
             nodes: if is_chosen { scope.nodes.clone() } else { own_programs(observed) },
@@ -53,31 +54,31 @@ impl Plan {
             late: BTreeSet::new(),
             awaited: BTreeSet::new(),
         };
-        plan.add(observed, scope, Timing::default(), |_| true);
+        plan.add(observed, scope, LoadTiming::default(), |_| true);
         plan.add_locks(observed, scope);
         plan
     }
 
     /// Adds the overlaps just before a node locks a file. Among the other points, these would only
     /// tell more circumstances apart, so they are planned by themselves.
-    fn add_locks(&mut self, observed: Observed, scope: &Scope) {
+    fn add_locks(&mut self, observed: ObservedRun, scope: &SweepScope) {
         let Points { list, locks, .. } = observed.points;
-        if locks.is_empty() || !scope.kinds.contains(&Kind::Overlap) {
+        if locks.is_empty() || !scope.kinds.contains(&SweptFaultKind::Overlap) {
             return;
         }
         let mut list = [&list[..], locks].concat();
         list.sort_by_key(|point| point.at_ns);
         let points = &Points { list, ..Points::default() };
         let is_lock = |step: &Step| is_lock(&points.list[step.points[0]]);
-        self.add(Observed { points, ..observed }, scope, Timing::default(), is_lock);
+        self.add(ObservedRun { points, ..observed }, scope, LoadTiming::default(), is_lock);
     }
 
     /// Adds the steps with these names, from a run whose load was changed to meet them.
     pub fn add_late(
         &mut self,
-        observed: Observed,
-        scope: &Scope,
-        timing: Timing,
+        observed: ObservedRun,
+        scope: &SweepScope,
+        timing: LoadTiming,
         names: &BTreeSet<String>,
     ) {
         let points = &observed.points.list;
@@ -90,15 +91,15 @@ impl Plan {
 
     fn add(
         &mut self,
-        observed: Observed,
-        scope: &Scope,
-        timing: Timing,
+        observed: ObservedRun,
+        scope: &SweepScope,
+        timing: LoadTiming,
         is_wanted: impl Fn(&Step) -> bool,
     ) {
         let points = &observed.points.list;
         let steps = Steps::of(points, observed.roles);
         let nodes = self.nodes.clone();
-        let survey = Survey::new(observed, &steps, &nodes, scope);
+        let survey = PointSurvey::new(observed, &steps, &nodes, scope);
         let middle_ns = points.last().map_or(0, |point| (timing.delay_ns + point.at_ns) / 2);
         let mut trials = Vec::new();
         for step in steps.list.iter().filter(|step| is_wanted(step) && scope.selects(&step.name)) {
@@ -106,33 +107,33 @@ impl Plan {
             if count == 0 {
                 continue;
             }
-            for kind in Kind::ALL {
+            for kind in SweptFaultKind::ALL {
                 let candidates = survey.candidates(step, kind);
                 let is_asked = scope.kinds.contains(&kind);
                 if candidates.is_empty() || !is_asked && !kind.is_default() {
                     continue;
                 }
                 let chosen = if !is_asked {
-                    Chosen { points: Vec::new(), is_complete: true }
+                    ChosenPoints { points: Vec::new(), is_complete: true }
                 } else if scope.every_point {
-                    Chosen { points: candidates, is_complete: true }
+                    ChosenPoints { points: candidates, is_complete: true }
                 } else {
                     let circumstances = survey.circumstances_for(kind);
                     let most = POINTS_OF_STEP_MAX + circumstances.series_points(&candidates);
                     // An early input has the most later ones to overlap with, and may create a row.
-                    let near_ns = if kind == Kind::Overlap { 0 } else { middle_ns };
+                    let near_ns = if kind == SweptFaultKind::Overlap { 0 } else { middle_ns };
                     circumstances.choose(&candidates, most, near_ns)
                 };
                 if !chosen.is_complete {
                     self.crowded.insert(step.name.clone());
                 }
                 let mut own = survey.trials(step, kind, &chosen.points);
-                if kind == Kind::Stop && is_asked {
+                if kind == SweptFaultKind::Stop && is_asked {
                     own.extend(survey.stop_in_wait(step, own.len()));
-                } else if kind == Kind::PowerLoss && is_asked {
+                } else if kind == SweptFaultKind::PowerLoss && is_asked {
                     let all = survey.candidates(step, kind);
                     own.extend(survey.partial_losses(step, &all, scope.every_point, own.len()));
-                } else if kind == Kind::Overlap && is_asked {
+                } else if kind == SweptFaultKind::Overlap && is_asked {
                     let others = survey.other_overlaps(step, &chosen.points, own.len());
                     if others.len() > OTHER_OVERLAPS_MAX {
                         self.crowded.insert(step.name.clone());
@@ -140,7 +141,7 @@ impl Plan {
                     own.extend(others.into_iter().take(OTHER_OVERLAPS_MAX));
                 }
                 self.enter(step, count, kind, own.len() as u64);
-                trials.extend(own.into_iter().map(|trial| Trial { timing, ..trial }));
+                trials.extend(own.into_iter().map(|trial| SweptFault { timing, ..trial }));
             }
             self.row(step, count);
         }
@@ -169,7 +170,7 @@ impl Plan {
     }
 
     /// Adds so many runs to a cell of the table.
-    fn enter(&mut self, step: &Step, count: u64, kind: Kind, runs: u64) {
+    fn enter(&mut self, step: &Step, count: u64, kind: SweptFaultKind, runs: u64) {
         let faults = &mut self.row(step, count).faults;
         match faults.iter_mut().find(|planned| planned.fault == kind.name()) {
             Some(planned) => planned.runs += runs,
@@ -178,7 +179,7 @@ impl Plan {
     }
 
     /// Lists what is not tried, given the run that the plan was made from.
-    pub fn finish(&mut self, Observed { points, roles, .. }: Observed, scope: &Scope) {
+    pub fn finish(&mut self, ObservedRun { points, roles, .. }: ObservedRun, scope: &SweepScope) {
         let steps = Steps::of(&points.list, roles);
         let is_swept =
             |step: &&Step| step.points.iter().any(|it| self.nodes.contains(&points.list[*it].node));
@@ -215,7 +216,7 @@ impl Plan {
 /// The nodes of all roles but backing services. A backing service, such as a worker's database,
 /// is one of `[servers]`. Outside an application, so is a role that answers the nodes of another role
 /// and sends requests to none.
-fn own_programs(Observed { points: all, roles, .. }: Observed) -> BTreeSet<String> {
+fn own_programs(ObservedRun { points: all, roles, .. }: ObservedRun) -> BTreeSet<String> {
     let points = &all.list;
     let mut requesting = BTreeSet::new();
     let mut serving = BTreeSet::new();

@@ -18,7 +18,7 @@ type Word<'a> = (Option<&'a str>, &'a str);
 
 /// Why a later input may refer to a message.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub enum Follower {
+pub enum LaterMention {
     /// A message of another table of `[inputs]` has one of its values.
     OtherTable,
     /// A message of its own table has one of the rarest values that any two of those share.
@@ -27,19 +27,19 @@ pub enum Follower {
 
 /// The messages of one run. It has none if the cluster is no application.
 #[derive(Default)]
-pub struct Inputs<'a> {
+pub struct RelatedInputs<'a> {
     application: Option<&'a Application>,
     /// When each message was first sent.
     sent_ns: Vec<Nanos>,
     /// The words of each message, without those that all messages of its table have.
     values: Vec<BTreeSet<Word<'a>>>,
-    followers: Vec<Vec<Follower>>,
+    followers: Vec<Vec<LaterMention>>,
 }
 
-impl<'a> Inputs<'a> {
+impl<'a> RelatedInputs<'a> {
     /// `history` has the attempts to send them, in the order of time.
-    pub fn of(application: Option<&'a Application>, history: &[Operation]) -> Inputs<'a> {
-        let Some(own) = application else { return Inputs::default() };
+    pub fn of(application: Option<&'a Application>, history: &[Operation]) -> RelatedInputs<'a> {
+        let Some(own) = application else { return RelatedInputs::default() };
         let messages = &own.messages;
         let attempts = history.iter().rev();
         let first_ns: BTreeMap<Option<&str>, Nanos> =
@@ -47,7 +47,7 @@ impl<'a> Inputs<'a> {
         let sent_ns = |message: &Message| first_ns.get(&Some(&*message.id)).copied();
         let words: Vec<BTreeSet<Word>> =
             (0..messages.len()).map(|it| words_with_flow(own, it)).collect();
-        let mut inputs = Inputs {
+        let mut inputs = RelatedInputs {
             application,
             sent_ns: messages.iter().map(|it| sent_ns(it).unwrap_or(it.due_ns)).collect(),
             values: words.clone(),
@@ -77,10 +77,10 @@ impl<'a> Inputs<'a> {
             let values = &mut self.values[number];
             values.retain(|word| counts[word] < own.len());
             if values.iter().any(|(_, text)| later_others.contains(text)) {
-                self.followers[number].push(Follower::OtherTable);
+                self.followers[number].push(LaterMention::OtherTable);
             }
             if values.iter().any(|word| Some(counts[word]) == rarest && later_own.contains(word)) {
-                self.followers[number].push(Follower::SameTable);
+                self.followers[number].push(LaterMention::SameTable);
             }
             later_own.extend(&*values);
         }
@@ -92,7 +92,7 @@ impl<'a> Inputs<'a> {
     }
 
     /// Why later inputs may refer to the one that is handled at a time.
-    pub fn followers(&self, at_ns: Nanos) -> &[Follower] {
+    pub fn followers(&self, at_ns: Nanos) -> &[LaterMention] {
         self.current(at_ns).map_or(&[], |message| &self.followers[message])
     }
 
@@ -197,8 +197,8 @@ mod tests {
         Application { inputs: vec![input; 2], messages, ..Application::default() }
     }
 
-    fn followed(application: &Application, by: Follower) -> Vec<Nanos> {
-        let inputs = Inputs::of(Some(application), &[]);
+    fn followed(application: &Application, by: LaterMention) -> Vec<Nanos> {
+        let inputs = RelatedInputs::of(Some(application), &[]);
         let times = 0..application.messages.len() as Nanos;
         times.filter(|at_ns| inputs.followers(*at_ns).contains(&by)).collect()
     }
@@ -206,20 +206,23 @@ mod tests {
     #[test]
     fn a_message_that_another_table_names_later_is_followed() {
         let sends = [(0, "red"), (0, "green"), (1, "red"), (0, "green"), (0, "red")];
-        assert_eq!(followed(&application(&sends), Follower::OtherTable), [0]);
+        assert_eq!(followed(&application(&sends), LaterMention::OtherTable), [0]);
     }
 
     #[test]
     fn within_a_table_only_the_rarest_shared_value_counts() {
         let sends = ["book red", "book green", "book blue", "cancel red", "book grey"];
-        assert_eq!(followed(&application(&sends.map(|body| (0, body))), Follower::SameTable), [0]);
+        assert_eq!(
+            followed(&application(&sends.map(|body| (0, body))), LaterMention::SameTable),
+            [0]
+        );
     }
 
     #[test]
     fn an_input_overlaps_with_the_next_and_with_those_that_share_its_values() {
         let sends = ["ann sum 5", "bob sum 7 item 5", "ann sum 9", "bob sum 5", "ann sum 7"];
         let application = application(&sends.map(|body| (0, body)));
-        let inputs = Inputs::of(Some(&application), &[]);
+        let inputs = RelatedInputs::of(Some(&application), &[]);
         assert_eq!(inputs.rivals(0), ["m1", "m2", "m3"]);
         assert_eq!(inputs.rivals(3), ["m4"]);
         assert!(inputs.rivals(4).is_empty());

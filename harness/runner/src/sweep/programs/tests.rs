@@ -3,11 +3,16 @@
 //! A worker takes orders from a queue, and runs a list of operations for each. An order that was
 //! not acknowledged is delivered again after a crash. A request whose reply is lost is sent again.
 
-use super::*;
+use super::fault::{FaultForm, SweepScope, SweptFaultKind};
+use super::plan::CaseSweepPlan;
+use super::recovery::RecoveryRun;
+use super::survey::ObservedRun;
+use aftermath_application::targets::inputs::RelatedInputs;
 use aftermath_core::points::{Action, Content, FileChange, Message, Peer, Point, Points, Side};
-use aftermath_systems::protocol::MILLISECOND;
+use aftermath_judge::steps::Roles;
+use aftermath_systems::protocol::{MILLISECOND, Nanos, SECOND};
 use proptest::prelude::*;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 const ORDERS: u64 = 20;
 
@@ -75,9 +80,9 @@ impl Order {
 }
 
 /// The outcome of a fault after the first `done` operations of an order.
-fn outcome(operations: &[Operation], done: usize, kind: Kind) -> Outcome {
+fn outcome(operations: &[Operation], done: usize, kind: SweptFaultKind) -> Outcome {
     let mut order = Order::default();
-    if kind == Kind::LostReply && done > 0 {
+    if kind == SweptFaultKind::LostReply && done > 0 {
         order.handle(&[&operations[..done], &operations[done - 1..]].concat());
     } else {
         order.handle(&operations[..done]);
@@ -139,9 +144,9 @@ impl Worker {
     }
 
     /// The kinds of outcome that a sweep finds for each kind of fault, and its number of runs.
-    fn sweep(&self, every_point: bool) -> (BTreeSet<(Kind, Outcome)>, usize) {
+    fn sweep(&self, every_point: bool) -> (BTreeSet<(SweptFaultKind, Outcome)>, usize) {
         let run = self.run();
-        let plan = planned(&run.points, &Scope { every_point, ..default_scope() });
+        let plan = planned(&run.points, &SweepScope { every_point, ..default_scope() });
         let found = plan.trials.iter().map(|trial| {
             let (order, done) = run.places[&trial.point.at_ns];
             (trial.kind, outcome(self.operations(order), done, trial.kind))
@@ -156,13 +161,16 @@ fn roles() -> Roles {
 }
 
 /// The kinds of fault whose outcomes the model knows.
-fn default_scope() -> Scope {
-    Scope { kinds: [Kind::Crash, Kind::LostReply, Kind::PowerLoss].into(), ..Scope::default() }
+fn default_scope() -> SweepScope {
+    SweepScope {
+        kinds: [SweptFaultKind::Crash, SweptFaultKind::LostReply, SweptFaultKind::PowerLoss].into(),
+        ..SweepScope::default()
+    }
 }
 
-fn planned(points: &Points, scope: &Scope) -> Plan {
-    let observed = Observed { points, roles: &roles(), inputs: &Inputs::default() };
-    let mut plan = Plan::new(observed, scope);
+fn planned(points: &Points, scope: &SweepScope) -> CaseSweepPlan {
+    let observed = ObservedRun { points, roles: &roles(), inputs: &RelatedInputs::default() };
+    let mut plan = CaseSweepPlan::new(observed, scope);
     plan.finish(observed, scope);
     plan
 }
@@ -207,7 +215,10 @@ fn a_rare_path_is_tried_although_its_steps_have_the_usual_names() {
     let correct = [InsertOnce, Acknowledge];
     let after_crashes = |rare: &[Operation]| -> Vec<Outcome> {
         let found = steady(&correct, rare).sweep(false).0.into_iter();
-        found.filter(|(kind, _)| *kind == Kind::Crash).map(|(_, outcome)| outcome).collect()
+        found
+            .filter(|(kind, _)| *kind == SweptFaultKind::Crash)
+            .map(|(_, outcome)| outcome)
+            .collect()
     };
     assert_eq!(after_crashes(&correct), [Outcome::Held]);
     assert_eq!(after_crashes(&[Acknowledge, InsertOnce]), [Outcome::Held, Outcome::Lost]);
@@ -222,8 +233,9 @@ fn crashed_places(step: &str, handle: impl Fn(&mut Run, u64)) -> BTreeSet<usize>
         handle(&mut run, order);
     }
     // Beside faults of the scenario, each chosen place has a run of its own.
-    let plan = planned(&run.points, &Scope { has_own_faults: true, ..default_scope() });
-    let crashes = plan.trials.iter().filter(|it| it.kind == Kind::Crash && it.step == step);
+    let plan = planned(&run.points, &SweepScope { has_own_faults: true, ..default_scope() });
+    let crashes =
+        plan.trials.iter().filter(|it| it.kind == SweptFaultKind::Crash && it.step == step);
     crashes.map(|trial| run.places[&trial.point.at_ns].1).collect()
 }
 
@@ -271,10 +283,10 @@ fn a_backing_service_is_left_out_unless_it_is_named() {
     assert!(plan.trials.iter().all(|trial| trial.role == "worker"));
     assert_eq!(plan.table.not_tried[0], "3 steps of db: sweep them with --role db");
 
-    let scope = Scope { nodes: ["db1".to_string()].into(), ..default_scope() };
+    let scope = SweepScope { nodes: ["db1".to_string()].into(), ..default_scope() };
     let plan = planned(&points, &scope);
     let tried: BTreeSet<_> = plan.trials.iter().map(|trial| (&*trial.role, trial.kind)).collect();
-    assert_eq!(tried, [("db", Kind::Crash), ("db", Kind::LostReply)].into());
+    assert_eq!(tried, [("db", SweptFaultKind::Crash), ("db", SweptFaultKind::LostReply)].into());
 }
 
 #[test]
@@ -284,7 +296,7 @@ fn only_a_node_that_writes_to_its_disk_loses_power() {
         run.call(("POP", 10), 0, (0, 0));
         run.pass("worker1", Action::File(FileChange::Write, path.into()), None);
         let plan = planned(&run.points, &default_scope());
-        plan.trials.iter().any(|trial| trial.kind == Kind::PowerLoss)
+        plan.trials.iter().any(|trial| trial.kind == SweptFaultKind::PowerLoss)
     };
     assert!(loses_power("journal"));
     assert!(loses_power("/tmp/state"));
@@ -297,18 +309,19 @@ fn second_faults_come_in_the_recovery_and_not_in_the_work_after_it() {
     let mut run = steady(&operations, &operations).run();
     let plan = planned(&run.points, &default_scope());
     let first = run.points.list.last().expect("a point").clone();
-    let (roles, inputs) = (&roles(), &Inputs::default());
-    let observed = Observed { points: &run.points, roles, inputs };
-    assert!(Recovery::new(&plan, observed, &first).outlasts_load());
+    let (roles, inputs) = (&roles(), &RelatedInputs::default());
+    let observed = ObservedRun { points: &run.points, roles, inputs };
+    assert!(RecoveryRun::new(&plan, observed, &first).outlasts_load());
     run.now_ns += SECOND;
     run.call(("XPENDING orders", 50), 0, (0, 0));
     run.call(Operation::Acknowledge.request(), 0, (0, 0));
     run.call(("XREADGROUP orders", 100), 50 * MILLISECOND, (0, 0));
     run.call(Operation::Insert.request(), 0, (0, 0));
 
-    let recovery = Recovery::new(&plan, Observed { points: &run.points, roles, inputs }, &first);
+    let recovery =
+        RecoveryRun::new(&plan, ObservedRun { points: &run.points, roles, inputs }, &first);
     assert!(!recovery.outlasts_load());
-    let seconds = recovery.trials(&default_scope(), &[Kind::Crash].into());
+    let seconds = recovery.trials(&default_scope(), &[SweptFaultKind::Crash].into());
     let steps: BTreeSet<&str> = seconds.iter().map(|trial| trial.step.as_str()).collect();
     let expected = ["XPENDING orders to db1", "XACK orders to db1", "XREADGROUP orders to db1"];
     assert_eq!(steps, expected.into());
@@ -316,14 +329,14 @@ fn second_faults_come_in_the_recovery_and_not_in_the_work_after_it() {
 }
 
 /// The steps at which a kind of fault gets a run of its own, if a worker makes these changes to a file.
-fn steps_with_runs(kind: Kind, file: &str, changes: &[FileChange]) -> Vec<String> {
+fn steps_with_runs(kind: SweptFaultKind, file: &str, changes: &[FileChange]) -> Vec<String> {
     let mut run = Run::default();
     run.pass("worker1", Action::File(FileChange::Create, "own".into()), None);
     run.call(("POP", 10), 50 * MILLISECOND, (0, 0));
     for change in changes {
         run.pass("worker1", Action::File(*change, file.into()), None);
     }
-    let plan = planned(&run.points, &Scope { kinds: [kind].into(), ..Scope::default() });
+    let plan = planned(&run.points, &SweepScope { kinds: [kind].into(), ..SweepScope::default() });
     let cells = plan.table.steps.iter().flat_map(|step| &step.faults);
     let places = plan.trials.iter().map(|trial| 1 + trial.stands_for.len() as u64);
     assert_eq!(places.sum::<u64>(), cells.map(|cell| cell.runs).sum::<u64>());
@@ -333,13 +346,13 @@ fn steps_with_runs(kind: Kind, file: &str, changes: &[FileChange]) -> Vec<String
 #[test]
 fn faults_that_leave_the_same_state_share_a_run() {
     use FileChange::{Sync, Write};
-    assert_eq!(steps_with_runs(Kind::Crash, "log", &[Write, Sync]), ["write log"]);
-    assert_eq!(steps_with_runs(Kind::PowerLoss, "log", &[Write, Sync]), ["sync log"]);
+    assert_eq!(steps_with_runs(SweptFaultKind::Crash, "log", &[Write, Sync]), ["write log"]);
+    assert_eq!(steps_with_runs(SweptFaultKind::PowerLoss, "log", &[Write, Sync]), ["sync log"]);
     // This write may be its own sync, and the next one is not on the node's disk.
-    assert_eq!(steps_with_runs(Kind::PowerLoss, "log", &[Write]), ["write log"]);
-    assert_eq!(steps_with_runs(Kind::PowerLoss, "$RUN/log", &[Write, Sync]).len(), 2);
+    assert_eq!(steps_with_runs(SweptFaultKind::PowerLoss, "log", &[Write]), ["write log"]);
+    assert_eq!(steps_with_runs(SweptFaultKind::PowerLoss, "$RUN/log", &[Write, Sync]).len(), 2);
     // A mapped file changes without a write.
-    assert_eq!(steps_with_runs(Kind::Crash, "log", &[Sync]), ["sync log"]);
+    assert_eq!(steps_with_runs(SweptFaultKind::Crash, "log", &[Sync]), ["sync log"]);
 }
 
 #[test]
@@ -351,8 +364,11 @@ fn the_one_write_that_can_tear_gets_a_run_of_its_own() {
     }
     let torn = aftermath_core::faults::Keeps::Torn;
     run.points.partial_outcomes.insert(34, vec![torn]);
-    let plan = planned(&run.points, &Scope { kinds: [Kind::PowerLoss].into(), ..Scope::default() });
-    let tearing = plan.trials.iter().filter(|trial| trial.form == Form::Keeping(torn));
+    let plan = planned(
+        &run.points,
+        &SweepScope { kinds: [SweptFaultKind::PowerLoss].into(), ..SweepScope::default() },
+    );
+    let tearing = plan.trials.iter().filter(|trial| trial.form == FaultForm::Keeping(torn));
     assert_eq!(Vec::from_iter(tearing.map(|trial| &trial.point)), [&run.points.list[34]]);
 }
 
@@ -362,7 +378,10 @@ fn sigterm_is_sent_only_to_a_handler_and_also_in_the_wait_before_a_step() {
     run.call(("POP", 10), 0, (0, 0));
     run.now_ns += SECOND;
     run.call(("INSERT payments", 10), 0, (0, 0));
-    let scope = Scope { kinds: [Kind::Stop, Kind::ErrorReply].into(), ..Scope::default() };
+    let scope = SweepScope {
+        kinds: [SweptFaultKind::Stop, SweptFaultKind::ErrorReply].into(),
+        ..SweepScope::default()
+    };
     let plan = planned(&run.points, &scope);
     assert!(plan.trials.is_empty());
     for start in ["process-stop of worker, where no handler", "error-reply, since no step"] {
@@ -371,7 +390,7 @@ fn sigterm_is_sent_only_to_a_handler_and_also_in_the_wait_before_a_step() {
 
     run.points.with_sigterm_handler.insert("worker1".into());
     let plan = planned(&run.points, &scope);
-    let places = plan.trials.iter().map(|it| (&*it.step, matches!(it.form, Form::InWait(_))));
+    let places = plan.trials.iter().map(|it| (&*it.step, matches!(it.form, FaultForm::InWait(_))));
     let insert = "INSERT payments to db1";
     assert_eq!(Vec::from_iter(places), [("POP to db1", false), (insert, false), (insert, true)]);
 }
@@ -379,7 +398,8 @@ fn sigterm_is_sent_only_to_a_handler_and_also_in_the_wait_before_a_step() {
 #[test]
 fn a_step_is_selected_by_its_name_with_or_without_its_operation() {
     let selects = |part: &str| {
-        Scope { steps: vec![part.into()], ..Scope::default() }.selects("POST /rpc#charge to bank1")
+        SweepScope { steps: vec![part.into()], ..SweepScope::default() }
+            .selects("POST /rpc#charge to bank1")
     };
     assert!(selects("POST /rpc to bank1") && selects("#charge") && !selects("#refund"));
 }

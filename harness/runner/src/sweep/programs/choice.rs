@@ -5,10 +5,10 @@
 //! point gets a list of such circumstances, and points are chosen until every circumstance of the
 //! step has been met once.
 
-use super::inputs::{Follower, Inputs};
+use aftermath_application::targets::inputs::{LaterMention, RelatedInputs};
 use aftermath_core::points::{Action, Content, FileChange};
-use aftermath_runner::steps::sizes::SizeClasses;
-use aftermath_runner::steps::{Steps, WAIT_NS};
+use aftermath_judge::steps::sizes::SizeClasses;
+use aftermath_judge::steps::{Steps, WAIT_NS};
 use aftermath_systems::protocol::Nanos;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -48,7 +48,7 @@ enum Circumstance<'a> {
     /// Whether the next input is there without a wait.
     Backlog(bool),
     /// A later input refers to the one that is being handled.
-    Followed(Follower),
+    Followed(LaterMention),
     /// The number of the path that the next input takes, as one does that finds the stock empty.
     NextPath(usize),
     /// The class of its size: two statements with one name usually differ in length.
@@ -63,7 +63,7 @@ pub struct Circumstances<'a> {
 }
 
 /// The points that were chosen among some candidates.
-pub struct Chosen {
+pub struct ChosenPoints {
     /// The most telling one comes first.
     pub points: Vec<usize>,
     /// Whether they meet every circumstance of the candidates.
@@ -71,7 +71,7 @@ pub struct Chosen {
 }
 
 impl<'a> Circumstances<'a> {
-    pub fn of(steps: &'a Steps<'a>, inputs: &Inputs) -> Circumstances<'a> {
+    pub fn of(steps: &'a Steps<'a>, inputs: &RelatedInputs) -> Circumstances<'a> {
         let mut all = Circumstances { steps, of_point: vec![Vec::new(); steps.points.len()] };
         let mut by_node: BTreeMap<&str, Vec<usize>> = BTreeMap::new();
         for (index, point) in steps.points.iter().enumerate() {
@@ -100,7 +100,7 @@ impl<'a> Circumstances<'a> {
         self.without(|one| {
             matches!(
                 one,
-                Node(_) | Previous(_) | Next(_) | Backlog(_) | Followed(Follower::SameTable)
+                Node(_) | Previous(_) | Next(_) | Backlog(_) | Followed(LaterMention::SameTable)
             )
         })
     }
@@ -141,7 +141,7 @@ impl<'a> Circumstances<'a> {
     /// | 2 | is the step itself, and not the reply to it |
     /// | 3 | is nearest to `near_ns` |
     /// | 4 | comes last in `candidates` |
-    pub fn choose(&self, candidates: &[usize], most: usize, near_ns: Nanos) -> Chosen {
+    pub fn choose(&self, candidates: &[usize], most: usize, near_ns: Nanos) -> ChosenPoints {
         let points = self.steps.points;
         let mut unmet: BTreeSet<&Circumstance> =
             candidates.iter().flat_map(|index| &self.of_point[*index]).collect();
@@ -158,7 +158,7 @@ impl<'a> Circumstances<'a> {
             }
             chosen.push(best);
         }
-        Chosen { points: chosen, is_complete: unmet.is_empty() }
+        ChosenPoints { points: chosen, is_complete: unmet.is_empty() }
     }
 
     /// `own` has the points of one node that belong to a step, each with that step.
@@ -176,7 +176,7 @@ impl<'a> Circumstances<'a> {
 
     /// The places in `own` at which the work on an input begins. A node that reads its inputs from
     /// files has no step for that, so the times at which they were sent take its place.
-    fn starts_of_inputs(&self, own: &[(usize, usize)], inputs: &Inputs) -> Vec<usize> {
+    fn starts_of_inputs(&self, own: &[(usize, usize)], inputs: &RelatedInputs) -> Vec<usize> {
         let places = 0..own.len();
         let is_input = |place: &usize| self.steps.list[own[*place].1].is_input;
         let current = |place: usize| inputs.current(self.steps.points[own[place].0].at_ns);

@@ -1,5 +1,6 @@
 //! What a sweep is asked to try, and one fault at one point.
 
+use aftermath_application::targets::late::LoadTiming;
 use aftermath_core::faults::Keeps;
 use aftermath_core::points::{Point, without_operation};
 use aftermath_record::program_steps::TriedStep;
@@ -8,7 +9,7 @@ use std::collections::BTreeSet;
 
 /// A fault that a sweep can inject at a step.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub enum Kind {
+pub enum SweptFaultKind {
     Crash,
     LostReply,
     PowerLoss,
@@ -20,57 +21,60 @@ pub enum Kind {
     Pause,
 }
 
-impl Kind {
-    pub const ALL: [Kind; 9] = [
-        Kind::Crash,
-        Kind::LostReply,
-        Kind::PowerLoss,
-        Kind::LostRequest,
-        Kind::ErrorReply,
-        Kind::Overlap,
-        Kind::Stop,
-        Kind::MachineLoss,
-        Kind::Pause,
+impl SweptFaultKind {
+    pub const ALL: [SweptFaultKind; 9] = [
+        SweptFaultKind::Crash,
+        SweptFaultKind::LostReply,
+        SweptFaultKind::PowerLoss,
+        SweptFaultKind::LostRequest,
+        SweptFaultKind::ErrorReply,
+        SweptFaultKind::Overlap,
+        SweptFaultKind::Stop,
+        SweptFaultKind::MachineLoss,
+        SweptFaultKind::Pause,
     ];
 
     /// Whether a sweep without `--faults` has it.
     pub fn is_default(self) -> bool {
-        !matches!(self, Kind::MachineLoss | Kind::Pause)
+        !matches!(self, SweptFaultKind::MachineLoss | SweptFaultKind::Pause)
     }
 
     /// Its name in scenarios.
     pub fn name(self) -> &'static str {
         match self {
-            Kind::Crash => "process-crash",
-            Kind::LostReply => "lost-reply",
-            Kind::PowerLoss => "power-loss",
-            Kind::LostRequest => "lost-request",
-            Kind::ErrorReply => "error-reply",
-            Kind::Overlap => "overlap",
-            Kind::Stop => "process-stop",
-            Kind::MachineLoss => "machine-loss",
-            Kind::Pause => "pause",
+            SweptFaultKind::Crash => "process-crash",
+            SweptFaultKind::LostReply => "lost-reply",
+            SweptFaultKind::PowerLoss => "power-loss",
+            SweptFaultKind::LostRequest => "lost-request",
+            SweptFaultKind::ErrorReply => "error-reply",
+            SweptFaultKind::Overlap => "overlap",
+            SweptFaultKind::Stop => "process-stop",
+            SweptFaultKind::MachineLoss => "machine-loss",
+            SweptFaultKind::Pause => "pause",
         }
     }
 
     /// Whether it takes its node down or freezes it, so that the next step does not come.
     pub fn interrupts(self) -> bool {
-        self.kills() || matches!(self, Kind::Stop | Kind::Pause)
+        self.kills() || matches!(self, SweptFaultKind::Stop | SweptFaultKind::Pause)
     }
 
     pub fn kills(self) -> bool {
-        matches!(self, Kind::Crash | Kind::PowerLoss | Kind::MachineLoss)
+        matches!(
+            self,
+            SweptFaultKind::Crash | SweptFaultKind::PowerLoss | SweptFaultKind::MachineLoss
+        )
     }
 }
 
 /// What the user has chosen to sweep.
 #[derive(Clone, Default)]
-pub struct Scope {
+pub struct SweepScope {
     /// The nodes; if there are none, all but those of backing services.
     pub nodes: BTreeSet<String>,
     /// Parts of the names of steps; all steps if there are none.
     pub steps: Vec<String>,
-    pub kinds: BTreeSet<Kind>,
+    pub kinds: BTreeSet<SweptFaultKind>,
     /// Whether the user has named the kinds. A power loss then also hits nodes that write no file.
     pub has_named_kinds: bool,
     pub every_point: bool,
@@ -78,7 +82,7 @@ pub struct Scope {
     pub has_own_faults: bool,
 }
 
-impl Scope {
+impl SweepScope {
     /// Whether the step with this name is to be swept.
     pub fn selects(&self, step: &str) -> bool {
         let shared = without_operation(step).unwrap_or_default();
@@ -89,8 +93,8 @@ impl Scope {
 
 /// One fault at one point.
 #[derive(Clone, Debug)]
-pub struct Trial {
-    pub kind: Kind,
+pub struct SweptFault {
+    pub kind: SweptFaultKind,
     pub point: Point,
     pub role: String,
     /// The row of the table.
@@ -103,13 +107,13 @@ pub struct Trial {
     pub is_at_reply: bool,
     /// The least `workload.after` with which the point lies within the load, ns.
     pub after_ns: Nanos,
-    pub form: Form,
-    pub timing: Timing,
+    pub form: FaultForm,
+    pub timing: LoadTiming,
     /// The places of other trials that would leave the same state, and that are therefore not made.
     pub stands_for: Vec<TriedStep>,
 }
 
-impl Trial {
+impl SweptFault {
     /// Its place in the table.
     pub fn cell(&self) -> TriedStep {
         let fault = self.kind.name().to_string();
@@ -119,7 +123,7 @@ impl Trial {
 
 /// How a fault differs from the usual one of its kind.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub enum Form {
+pub enum FaultForm {
     Usual,
     /// An error reply comes after the call has taken effect.
     AfterEffect,
@@ -129,13 +133,4 @@ pub enum Form {
     With(String),
     /// The fault comes at this time, while the node waits to make its step, ns.
     InWait(Nanos),
-}
-
-/// How the load is changed so that it meets a step which comes late.
-#[derive(Clone, Copy, Default, PartialEq, Eq, Debug)]
-pub struct Timing {
-    /// All inputs come this much later, ns.
-    pub delay_ns: Nanos,
-    /// The load lasts at least this long, ns.
-    pub length_ns: Nanos,
 }

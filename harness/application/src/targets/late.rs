@@ -4,19 +4,17 @@
 //! The inputs are delayed until they flow before and after such a step. A timer that the inputs
 //! themselves start moves with them, and the load is then made to last until it has fired.
 
-use super::survey::is_disconnect;
-use super::trial::{Scope, Timing};
 use aftermath_core::application::Application;
-use aftermath_core::points::{Point, Side};
+use aftermath_core::points::Point;
 use aftermath_core::workload::Recorded;
-use aftermath_runner::steps::{Roles, Steps};
+use aftermath_judge::steps::{Roles, Steps, is_work};
 use aftermath_systems::protocol::{MILLISECOND, Nanos, SECOND};
 use std::collections::BTreeSet;
 
 /// The late steps within this time belong to one timer, ns.
 const GROUP_NS: Nanos = SECOND;
 
-/// A sweep waits for so many timers.
+/// The maximum number of timers that a sweep waits for.
 pub const TIMERS_MAX: usize = 4;
 
 /// A new step that comes this soon after the last input is a part of the work on it, ns.
@@ -25,39 +23,39 @@ const AT_ONCE_NS: Nanos = 50 * MILLISECOND;
 /// The load goes on for this long after a late step, ns.
 const MARGIN_NS: Nanos = 500 * MILLISECOND;
 
+/// How the load is changed so that it meets a step which comes late.
+#[derive(Clone, Copy, Default, PartialEq, Eq, Debug)]
+pub struct LoadTiming {
+    /// All inputs come this much later, ns.
+    pub delay_ns: Nanos,
+    /// The load lasts at least this long, ns.
+    pub length_ns: Nanos,
+}
+
 /// The steps of one timer.
-pub struct Timer {
+pub struct LateTimer {
     /// When the first of them came.
     at_ns: Nanos,
     /// Their names.
     pub steps: BTreeSet<String>,
 }
 
-/// Whether a swept node changes something at a point after the load. What it does for the final
-/// reads of the clients is no part of its work, and neither is the closing of an idle connection.
-pub fn is_work(point: &Point, nodes: &BTreeSet<String>) -> bool {
-    let is_for_client = point.peer.as_ref().is_some_and(|peer| peer.side == Side::Client);
-    nodes.contains(&point.node)
-        && point.action.has_effect()
-        && !is_for_client
-        && !is_disconnect(point)
-}
-
-/// The timers of the swept nodes that fired only after the load, the earliest first.
+/// The timers of the swept nodes that fired only after the load, the earliest first. Only the
+/// steps whose names are selected count.
 pub fn timers(
     run: &Recorded,
     roles: &Roles,
     nodes: &BTreeSet<String>,
-    scope: &Scope,
-) -> Vec<Timer> {
-    let mut timers: Vec<Timer> = Vec::new();
-    for point in late_points(run, roles, nodes).into_iter().filter(|it| scope.selects(&it.name())) {
+    is_selected: impl Fn(&str) -> bool,
+) -> Vec<LateTimer> {
+    let mut timers: Vec<LateTimer> = Vec::new();
+    for point in late_points(run, roles, nodes).into_iter().filter(|it| is_selected(&it.name())) {
         if timers.iter().any(|timer| timer.steps.contains(&point.name())) {
             continue;
         }
         match timers.last_mut().filter(|timer| point.at_ns - timer.at_ns < GROUP_NS) {
             Some(timer) => _ = timer.steps.insert(point.name()),
-            None => timers.push(Timer { at_ns: point.at_ns, steps: [point.name()].into() }),
+            None => timers.push(LateTimer { at_ns: point.at_ns, steps: [point.name()].into() }),
         }
     }
     timers
@@ -86,9 +84,9 @@ fn late_points<'r>(run: &'r Recorded, roles: &Roles, nodes: &BTreeSet<String>) -
     late
 }
 
-impl Timer {
+impl LateTimer {
     /// The load whose middle input comes just before this timer fires.
-    pub fn timing(&self, application: &Application) -> Timing {
+    pub fn timing(&self, application: &Application) -> LoadTiming {
         around(self.at_ns, application)
     }
 
@@ -96,17 +94,17 @@ impl Timer {
     /// program may make them earlier than one that has worked.
     pub fn corrected(
         &self,
-        timing: Timing,
+        timing: LoadTiming,
         run: &Recorded,
         application: &Application,
-    ) -> Option<Timing> {
+    ) -> Option<LoadTiming> {
         let times = |points: &[Point]| -> Vec<Nanos> {
             let own = points.iter().filter(|point| self.steps.contains(&point.name()));
             own.map(|point| point.at_ns).collect()
         };
         if let Some(last_ns) = times(&run.points.after_load).last() {
             let length_ns = (last_ns + MARGIN_NS).next_multiple_of(MILLISECOND);
-            return Some(Timing { length_ns, ..timing });
+            return Some(LoadTiming { length_ns, ..timing });
         }
         let first_input_ns = timing.delay_ns + application.messages[0].due_ns;
         let last_ns = *times(&run.points.list).last()?;
@@ -114,8 +112,8 @@ impl Timer {
     }
 }
 
-fn around(at_ns: Nanos, application: &Application) -> Timing {
+fn around(at_ns: Nanos, application: &Application) -> LoadTiming {
     let middle = &application.messages[application.messages.len().saturating_sub(2) / 2];
     let delay_ns = at_ns.saturating_sub(middle.due_ns + AT_ONCE_NS);
-    Timing { delay_ns: delay_ns - delay_ns % MILLISECOND, length_ns: 0 }
+    LoadTiming { delay_ns: delay_ns - delay_ns % MILLISECOND, length_ns: 0 }
 }

@@ -4,12 +4,12 @@
 //! node until it waits for work again. Those steps may have their usual names, and still belong to
 //! code that runs only after a restart.
 
-use super::late::is_work;
-use super::plan::Plan;
-use super::survey::{Observed, Survey};
-use super::trial::{Kind, Scope, Trial};
+use super::fault::{SweepScope, SweptFault, SweptFaultKind};
+use super::plan::CaseSweepPlan;
+use super::survey::{ObservedRun, PointSurvey};
 use aftermath_core::points::{Point, Points};
-use aftermath_runner::steps::{Steps, WAIT_NS};
+use aftermath_judge::steps::is_work;
+use aftermath_judge::steps::{Steps, WAIT_NS};
 use std::collections::BTreeSet;
 
 /// A second fault is tried at no more than so many points of a step, since its runs multiply with
@@ -17,19 +17,19 @@ use std::collections::BTreeSet;
 const POINTS_OF_STEP_MAX: usize = 2;
 
 /// A run after its first fault.
-pub struct Recovery<'a> {
-    plan: &'a Plan,
-    observed: Observed<'a>,
+pub struct RecoveryRun<'a> {
+    plan: &'a CaseSweepPlan,
+    observed: ObservedRun<'a>,
     points: &'a Points,
     steps: Steps<'a>,
     /// The point of the first fault.
     first: &'a Point,
 }
 
-impl<'a> Recovery<'a> {
-    pub fn new(plan: &'a Plan, observed: Observed<'a>, first: &'a Point) -> Self {
-        let Observed { points, roles, .. } = observed;
-        Recovery { plan, observed, points, steps: Steps::of(&points.list, roles), first }
+impl<'a> RecoveryRun<'a> {
+    pub fn new(plan: &'a CaseSweepPlan, observed: ObservedRun<'a>, first: &'a Point) -> Self {
+        let ObservedRun { points, roles, .. } = observed;
+        RecoveryRun { plan, observed, points, steps: Steps::of(&points.list, roles), first }
     }
 
     /// Whether the recovery went on after the load, when no second fault can come. A node that is
@@ -41,8 +41,8 @@ impl<'a> Recovery<'a> {
     }
 
     /// The trials of these kinds of fault. The first of every step comes before the second of any.
-    pub fn trials(&self, scope: &Scope, kinds: &BTreeSet<Kind>) -> Vec<Trial> {
-        let mut survey = Survey::new(self.observed, &self.steps, &self.plan.nodes, scope);
+    pub fn trials(&self, scope: &SweepScope, kinds: &BTreeSet<SweptFaultKind>) -> Vec<SweptFault> {
+        let mut survey = PointSurvey::new(self.observed, &self.steps, &self.plan.nodes, scope);
         survey.circumstances.ignore_backlogs();
         let recovery = self.own_points();
         let mut trials = Vec::new();
@@ -60,7 +60,7 @@ impl<'a> Recovery<'a> {
                 chosen.insert(0, earliest);
                 chosen.truncate(POINTS_OF_STEP_MAX);
                 trials.extend(survey.trials(step, *kind, &chosen));
-                if *kind == Kind::PowerLoss {
+                if *kind == SweptFaultKind::PowerLoss {
                     trials.extend(survey.partial_losses(step, &candidates, false, chosen.len()));
                 }
             }
