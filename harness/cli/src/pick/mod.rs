@@ -5,16 +5,12 @@
 //! does one that misses a requirement at the worst instant of its cycle, or a limit on recovery when
 //! its faults come late in the stream.
 
-mod application_steps;
-mod late;
 mod measurable;
 mod requirements;
-mod worst_instant;
 
-pub use late::delay_faults;
+pub use aftermath_runner::explore::harder_faults::{Unstepped, delay_faults, step_fault};
 pub use measurable::{is_application, why_unmeasurable};
 pub use requirements::{Fit, Miss, Requirements};
-pub use worst_instant::Unstepped;
 
 use aftermath_record::frontier::conditions;
 use aftermath_record::measure::Extent;
@@ -22,7 +18,7 @@ use aftermath_record::quantity::Quantity;
 use aftermath_record::record::Record;
 use aftermath_record::summary::{Report, Row};
 use aftermath_runner::explore::campaign::{Block, Outcome};
-use aftermath_scenario::config::{AnyCase, Scenario};
+use aftermath_scenario::config::AnyCase;
 use aftermath_scenario::{case_setting, service_setting};
 use requirements::depends_on_fault;
 use std::ops::Range;
@@ -111,17 +107,6 @@ impl Trial {
             _ => (row, Fit::Excluded(DRAWN.to_owned())),
         };
         Trial { row: row.clone(), seeds, fit }
-    }
-}
-
-/// Steps the fault of a scenario that has one case, whose runs so far are `row`.
-///
-/// # Errors
-/// Why the scenario was left as it is.
-pub fn step_fault(scenario: &mut Scenario, row: &Row) -> Result<(), Unstepped> {
-    match scenario.services.first_mut() {
-        Some(case) => application_steps::step_fault(case, row),
-        None => worst_instant::step_fault(scenario, row),
     }
 }
 

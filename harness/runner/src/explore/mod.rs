@@ -8,6 +8,7 @@ pub mod choice;
 pub mod cluster_search;
 pub mod crash_points;
 pub mod fault_search;
+pub mod harder_faults;
 pub mod interrupt;
 pub mod real_runs;
 pub mod timelines;
