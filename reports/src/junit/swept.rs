@@ -24,6 +24,10 @@ pub(super) fn tests(row: &Row, table: &StepTable) -> Vec<TestCase> {
         let status = said(TestCaseStatus::skipped(), &words::headline(table), NOT_TRIED, "");
         tests.push(test(row, "steps", status));
     }
+    if let Some(why) = words::doubt(table) {
+        let status = said(TestCaseStatus::skipped(), &why, "inconclusive", "");
+        tests.push(test(row, "second faults", status));
+    }
     for clause in words::left_out(table) {
         let name = format!("not tried: {clause}");
         tests.push(test(row, &name, said(TestCaseStatus::skipped(), &name, NOT_TRIED, "")));

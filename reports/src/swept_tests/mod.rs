@@ -12,6 +12,7 @@ use aftermath_record::history::kind;
 use aftermath_record::program_steps::PlannedFault;
 use aftermath_record::record::{CaseResult, Record, Status};
 use aftermath_record::summary::Report;
+use aftermath_record::summary::step_table::SweepOutcome;
 use aftermath_record::timeline::Timeline;
 use aftermath_record::words::step_run::finding;
 use aftermath_terminal::explain::in_full;
@@ -204,6 +205,28 @@ fn a_sweep_without_steps_has_tested_nothing() {
     assert_says(&terminal(&records), "the sweep has tested nothing");
     assert!(junit_results(&records).iter().all(|line| line.ends_with(": skipped")));
     html::render(&report(&records)).unwrap();
+}
+
+#[test]
+fn second_faults_that_could_not_be_tried_are_inconclusive_in_every_format() {
+    let outcome = |records: &[Record]| report(records).sweep_outcome().unwrap();
+    let held = held_sweep("correct");
+    assert_eq!(outcome(&held), SweepOutcome::Held);
+    assert_eq!(outcome(&held[..3]), SweepOutcome::HeldSoFar);
+
+    let mut missed = held.clone();
+    history(&mut missed[1]).steps.misses_recovery = true;
+    let mut without_pairs = held;
+    history(&mut without_pairs[0]).steps.sweep.as_mut().unwrap().lacks_pairs = true;
+    for (records, expected, why) in [
+        (missed, SweepOutcome::Inconclusive, "in 1 run, no second fault could try the end"),
+        (without_pairs, SweepOutcome::Untested, "no run had a second fault"),
+    ] {
+        assert_eq!((outcome(&records), verdict(&records)), (expected, Status::Inconclusive));
+        assert_says(&terminal(&records), &format!("This is inconclusive: {why}"));
+        assert!(junit_results(&records).contains(&"correct / second faults: skipped".to_string()));
+        assert_eq!(report(&records).rows[0].verdict(), Status::Inconclusive);
+    }
 }
 
 #[test]

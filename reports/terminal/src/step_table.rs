@@ -223,7 +223,22 @@ pub fn headline(table: &StepTable) -> String {
     }
     let opening = if table.is_incomplete() { "Incomplete. " } else { "" };
     let runs = plural(planned, "run");
-    format!("{opening}{runs} at {}: {endings}{}.", scope(table), allowed(table))
+    let doubt = doubt(table).map_or(String::new(), |why| format!(" This is inconclusive: {why}."));
+    format!("{opening}{runs} at {}: {endings}{}.{doubt}", scope(table), allowed(table))
+}
+
+/// Why a sweep has not held although none of its runs shows that, as a clause.
+pub fn doubt(table: &StepTable) -> Option<String> {
+    if table.status() != Status::Inconclusive {
+        None
+    } else if table.missed_recoveries > 0 {
+        let runs = plural(table.missed_recoveries, "run");
+        Some(format!("in {runs}, no second fault could try the end of the recovery"))
+    } else if table.lacks_pairs {
+        Some("no run had a second fault".to_owned())
+    } else {
+        None
+    }
 }
 
 /// "4 steps of worker and 7 steps of a recovery".

@@ -35,6 +35,10 @@ pub struct ProgramSteps {
     /// With `--second`: the number of runs that add a second fault to the fault of this run.
     #[serde(skip_serializing_if = "is_zero")]
     pub second_runs: u64,
+    /// With `--second`: whether a part of the recovery from this run's fault came after the load, so
+    /// that no second fault could try it.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub misses_recovery: bool,
 }
 
 fn is_zero(count: &u64) -> bool {
@@ -136,6 +140,9 @@ pub struct SweepPlan {
     /// The number of planned places that get no run, because another run stands for them.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub shared: u64,
+    /// Whether the sweep had `--second`, and made no run with two faults.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub lacks_pairs: bool,
 }
 
 /// One row of the table of steps.

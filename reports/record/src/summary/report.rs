@@ -8,6 +8,7 @@ use crate::summary::coverage::{self, Coverage};
 use crate::summary::measure::Axes;
 use crate::summary::overview::{Overview, SHOWN_MAX};
 use crate::summary::row::{Row, TUPLE};
+use crate::summary::step_table::SweepOutcome;
 use crate::summary::swept_runs::is_swept;
 use crate::words::outcome::Delivery;
 use std::collections::{BTreeMap, BTreeSet};
@@ -211,6 +212,17 @@ impl Summary {
 }
 
 impl Report {
+    /// The worst outcome among the cases of a sweep of real programs; `None` if there is no run.
+    pub fn sweep_outcome(&self) -> Option<SweepOutcome> {
+        let outcome = |row: &Row| match row.step_table() {
+            Some(table) => table.outcome(),
+            // A case has no table if its run without faults has not held.
+            None if row.status == Status::Broken => SweepOutcome::Broken,
+            None => SweepOutcome::Inconclusive,
+        };
+        self.rows.iter().map(outcome).max()
+    }
+
     /// The runs that pictures show: the most typical of each line of an overview, and the first
     /// broken ones.
     pub fn wanted(&self) -> Vec<RunIdentity> {

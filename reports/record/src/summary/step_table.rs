@@ -25,6 +25,18 @@ const COLUMN_ORDER: [&str; 9] = [
     "machine-loss",
 ];
 
+/// How a sweep has ended, from the best to the worst.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub enum SweepOutcome {
+    Held,
+    /// The runs that were made have held, and `--limit`, a shard or an interruption has left others out.
+    HeldSoFar,
+    /// There was no place for the faults that were asked for.
+    Untested,
+    Inconclusive,
+    Broken,
+}
+
 /// The plan of a sweep with its results. [`Row::step_table`](super::Row::step_table) makes one.
 pub struct StepTable<'a> {
     /// The run without faults that listed the steps.
@@ -35,6 +47,10 @@ pub struct StepTable<'a> {
     pub pairs: Vec<StepRow<'a>>,
     /// The number of planned runs with two faults that have no record.
     pub missing_pairs: u64,
+    /// The number of runs whose recovery no second fault could try to its end.
+    pub missed_recoveries: u64,
+    /// Whether second faults were asked for, and no run has one.
+    pub lacks_pairs: bool,
     /// The number of planned places that get no run of their own.
     pub shared: u64,
     /// Whether the first run of a seed is missing, so that it is unknown what else is.
@@ -127,13 +143,39 @@ impl<'a> StepTable<'a> {
         self.lacks_plan || self.missing_runs() > 0 || self.untried_cells() > 0
     }
 
-    /// The verdict on the case. A sweep without a single fault has tested nothing.
+    /// How the sweep of the case has ended. The terminal, the files and the exit code all come from
+    /// this function. The first row that applies counts:
+    ///
+    /// | the sweep has | outcome |
+    /// |---|---|
+    /// | a broken run | broken |
+    /// | an inconclusive run, or a recovery that no second fault could try | inconclusive |
+    /// | no planned run, or no pair although it was asked for pairs | untested |
+    /// | fewer runs than its plan | held so far |
+    /// | none of these | held |
+    pub fn outcome(&self) -> SweepOutcome {
+        let has = |ending| self.count(ending) > 0;
+        if has(Ending::Broken) {
+            SweepOutcome::Broken
+        } else if has(Ending::Stuck) || has(Ending::Inconclusive) || self.missed_recoveries > 0 {
+            SweepOutcome::Inconclusive
+        } else if (self.runs() == 0 && self.missing_runs() == 0) || self.lacks_pairs {
+            SweepOutcome::Untested
+        } else if self.is_incomplete() {
+            SweepOutcome::HeldSoFar
+        } else {
+            SweepOutcome::Held
+        }
+    }
+
+    /// The [outcome](Self::outcome) as the verdict on the case.
     pub fn status(&self) -> Status {
-        let outcomes = self.cells().flat_map(|cell| &cell.outcomes);
-        match outcomes.map(|outcome| outcome.ending.status()).max() {
-            Some(Status::Broken) => Status::Broken,
-            Some(worst) if !self.is_incomplete() => worst,
-            _ => Status::Inconclusive,
+        match self.outcome() {
+            SweepOutcome::Held => Status::Held,
+            SweepOutcome::HeldSoFar | SweepOutcome::Untested | SweepOutcome::Inconclusive => {
+                Status::Inconclusive
+            }
+            SweepOutcome::Broken => Status::Broken,
         }
     }
 }

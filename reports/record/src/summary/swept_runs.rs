@@ -26,6 +26,8 @@ pub(crate) struct SweptRuns {
     pairs: BTreeMap<Place, Trials>,
     /// The number of runs with two faults that the runs with one have announced.
     planned_pairs: u64,
+    /// The number of runs whose recovery no second fault could try to its end.
+    missed_recoveries: u64,
     /// The number of runs that differed when they were made again.
     unrepeated: u64,
     /// The number of runs with faults that have each note.
@@ -82,6 +84,7 @@ impl SweptRuns {
         };
         self.seeds.insert(record.run.seed);
         self.planned_pairs = self.planned_pairs.saturating_add(history.steps.second_runs);
+        self.missed_recoveries += u64::from(history.steps.misses_recovery);
         self.unrepeated += u64::from(history.repeated == Some(false));
         for note in &history.notes {
             *self.notes.entry(note.clone()).or_default() += 1;
@@ -114,6 +117,8 @@ impl SweptRuns {
             singles: with_trials(planned_rows(&plans), &self.singles),
             pairs,
             missing_pairs: self.planned_pairs.saturating_sub(done_pairs),
+            missed_recoveries: self.missed_recoveries,
+            lacks_pairs: plans.iter().any(|plan| plan.lacks_pairs),
             shared: plans.iter().map(|plan| plan.shared).fold(0, u64::saturating_add),
             lacks_plan: self.seeds.iter().any(|seed| !self.first_runs.contains_key(seed)),
             left_out: distinct(left_out),

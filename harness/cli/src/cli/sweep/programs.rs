@@ -6,8 +6,9 @@ use crate::cli::folder::Folder;
 use crate::cli::output::{UsageError, check_real_runs, complain, screen, wrong};
 use crate::cli::progress;
 use aftermath_record::files::records_jsonl;
-use aftermath_record::record::{Record, Status};
+use aftermath_record::record::Record;
 use aftermath_record::summary::Report;
+use aftermath_record::summary::step_table::SweepOutcome;
 use aftermath_record::words::plural;
 use aftermath_reports::write;
 use aftermath_runner::judge::record::{demand_of, path_word, quote};
@@ -42,8 +43,6 @@ pub struct ProgramSweeper<'a> {
     without_steps: Vec<String>,
     /// The number of runs with two faults.
     pairs: usize,
-    /// Whether a part of some recovery came too late for a second fault.
-    misses_recovery: bool,
 }
 
 impl<'a> ProgramSweeper<'a> {
@@ -77,7 +76,6 @@ impl<'a> ProgramSweeper<'a> {
             records: Vec::new(),
             without_steps: Vec::new(),
             pairs: 0,
-            misses_recovery: false,
         })
     }
 
@@ -111,6 +109,10 @@ impl<'a> ProgramSweeper<'a> {
         }
         self.records.push(record);
         Ok(())
+    }
+
+    fn has_no_pair(&self) -> bool {
+        self.request.args.second && self.pairs == 0
     }
 
     /// Says why a case has no trial.
@@ -180,22 +182,29 @@ impl Sweeper for ProgramSweeper<'_> {
             on_pairs: &|pairs| bar.inc_length(pairs as u64),
         };
         let swept = self.sweep.run(case, &control, &self.points_folder());
-        if swept.runs.is_empty() {
+        if swept.lacks_steps {
             self.without_steps.push(self.no_steps(self.sweep.case_name(index)));
         }
         for run in swept.runs {
             self.add(index, run)?;
         }
         self.pairs += swept.pairs;
-        self.misses_recovery |= swept.misses_recovery;
+        // A shard cannot know whether the others have pairs.
+        let (_, shards) = self.request.shard();
+        if index + 1 == self.case_count() && shards == 1 && self.has_no_pair() {
+            let histories = self.records.iter_mut().filter_map(|record| record.history.as_mut());
+            for plan in histories.filter_map(|history| history.steps.sweep.as_mut()) {
+                plan.lacks_pairs = true;
+            }
+        }
         Ok(swept.is_complete)
     }
 
     fn finish(&self, session: &mut Session, is_interrupted: bool) -> Result<Exit, UsageError> {
         let out = &self.request.args.out;
         let output = &mut session.output;
+        let report = Report::of(&self.records, &[]);
         if !self.records.is_empty() {
-            let report = Report::of(&self.records, &[]);
             output.print(&table::render_in(&report, out, screen()));
             let lines =
                 |file: &mut dyn Write| file.write_all(records_jsonl(&self.records).as_bytes());
@@ -210,25 +219,21 @@ impl Sweeper for ProgramSweeper<'_> {
             complain(&format!("interrupted: {done} runs were written to {}\n", out.display()));
             return Ok(Exit::Interrupted);
         }
-        let has_no_pair = self.request.args.second && self.pairs == 0;
-        if has_no_pair {
+        if self.has_no_pair() {
             complain(NO_PAIR);
         }
-        let has = |status| self.records.iter().any(|record| record.status == status);
-        let is_trial = |record: &Record| record.run.stratum != Some(0);
-        let exit = if has(Status::Broken) {
-            Exit::Broken
-        } else if has(Status::Inconclusive) || self.misses_recovery {
-            Exit::Inconclusive
-        } else if !self.without_steps.is_empty() {
-            Exit::NothingRan
-        } else if !self.records.iter().any(is_trial) {
-            complain("nothing ran: this shard has no run; use fewer shards\n");
-            Exit::NothingRan
-        } else if has_no_pair {
-            Exit::NothingRan
-        } else {
-            Exit::Held
+        let is_empty_shard = self.records.iter().all(|record| record.run.stratum == Some(0));
+        let exit = match report.sweep_outcome() {
+            Some(SweepOutcome::Broken) => Exit::Broken,
+            Some(SweepOutcome::Inconclusive) => Exit::Inconclusive,
+            Some(SweepOutcome::Untested) | None => Exit::NothingRan,
+            // A part of a sweep passes if its own runs have held, provided that it has any.
+            Some(SweepOutcome::HeldSoFar | SweepOutcome::Held) => {
+                if is_empty_shard {
+                    complain("nothing ran: this shard has no run; use fewer shards\n");
+                }
+                if is_empty_shard || self.has_no_pair() { Exit::NothingRan } else { Exit::Held }
+            }
         };
         Ok(output.exit(exit))
     }

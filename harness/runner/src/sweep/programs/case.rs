@@ -72,7 +72,7 @@ pub struct FaultRun {
     /// The second faults to add to its fault, if it has one and has held.
     pub seconds: Vec<SweptFault>,
     /// Whether a part of its recovery came too late for a second fault.
-    pub misses_recovery: bool,
+    misses_recovery: bool,
 }
 
 impl<'a> CaseSweep<'a> {
@@ -206,6 +206,7 @@ impl<'a> CaseSweep<'a> {
                 let last = list.iter().rfind(|it| it.node == point.node && it.at_ns <= *at_ns);
                 history.steps.points = shown_points(list, last.as_slice());
             }
+            history.steps.misses_recovery = tried.misses_recovery;
             history.steps.second_runs = tried.seconds.len() as u64;
         }
         mask_record(&secrets, &mut tried.record);

@@ -78,12 +78,12 @@ pub struct SweepControl<'a> {
 /// The runs of one case.
 #[derive(Default)]
 pub struct SweptCase {
-    /// The run without faults comes first. There is none if it has held and has no step to try.
+    /// The run without faults comes first.
     pub runs: Vec<SweptProgramRun>,
     /// The number of runs with two faults.
     pub pairs: usize,
-    /// Whether a part of some recovery came too late for a second fault.
-    pub misses_recovery: bool,
+    /// Whether its run without faults has held, and has no step to try.
+    pub lacks_steps: bool,
     /// Whether all runs that this command has planned were made.
     pub is_complete: bool,
 }
@@ -150,10 +150,8 @@ impl<'a> ProgramSweep<'a> {
     ) -> SweptCase {
         let SurveyedCase { index, first_run, plan, .. } = surveyed;
         let case = &self.cases[index];
-        let mut swept = SweptCase::default();
-        if plan.trials.is_empty() && first_run.status == Status::Held {
-            return SweptCase { is_complete: true, ..swept };
-        }
+        let lacks_steps = plan.trials.is_empty() && first_run.status == Status::Held;
+        let mut swept = SweptCase { lacks_steps, ..SweptCase::default() };
         swept.runs.push(SweptProgramRun { record: first_run, scenario: None });
 
         // Returns the second faults for each run that was made.
@@ -174,7 +172,6 @@ impl<'a> ProgramSweep<'a> {
                 let has_held = run.record.status == Status::Held;
                 let scenario = (!has_held).then(|| case.to_toml(&planned.faults, scenarios));
                 swept.runs.push(SweptProgramRun { record: run.record, scenario });
-                swept.misses_recovery |= run.misses_recovery;
                 seconds.push(run.seconds);
             }
             seconds

@@ -187,7 +187,7 @@ impl CaseSweepPlan {
         others.retain(|step| !roles.is_stand_in(&step.role));
         let unselected = swept.iter().filter(|step| !scope.selects(&step.name)).count();
 
-        let SweepPlan { steps: rows, not_tried, shared } = &mut self.table;
+        let SweepPlan { steps: rows, not_tried, shared, .. } = &mut self.table;
         *shared = self.trials.iter().map(|trial| trial.stands_for.len() as u64).sum();
         not_tried.extend(not_tried::other_roles(&others));
         if unselected > 0 {

@@ -223,10 +223,16 @@ fn program_steps() -> ProgramSteps {
         faults: vec![fault],
         points: vec![point],
         timed_crashes: vec![TimedCrash { role: text(), after: None, was_idle: true, steps: 1 }],
-        sweep: Some(SweepPlan { steps: vec![step], not_tried: vec![text()], shared: 1 }),
+        sweep: Some(SweepPlan {
+            steps: vec![step],
+            not_tried: vec![text()],
+            shared: 1,
+            lacks_pairs: true,
+        }),
         trial: vec![TriedStep { role: text(), step: text(), fault: text() }],
         stands_for: vec![TriedStep { role: text(), step: text(), fault: text() }],
         second_runs: 1,
+        misses_recovery: true,
     }
 }
 
