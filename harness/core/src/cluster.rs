@@ -1,7 +1,7 @@
 //! A cluster of real processes as a scenario describes it. Commands are scripts for `sh -e`, and
 //! get every value through their environment.
 
-use crate::application::{Application, ApplicationPlan};
+use crate::application::{Application, ApplicationPlan, CLIENT_SCRIPT};
 use crate::capabilities::Capabilities;
 use crate::computing::Computing;
 use crate::faults::FaultSettings;
@@ -251,6 +251,12 @@ impl ClusterSpec {
             client.count = application.clients();
         }
         spec
+    }
+
+    /// What messages call it: "application" or "cluster". Its client tells that even while the inputs
+    /// and outputs are still being read.
+    pub fn noun(&self) -> &'static str {
+        if self.client.run == CLIENT_SCRIPT { "application" } else { "cluster" }
     }
 
     /// What the cluster can do, in real or in virtual time.

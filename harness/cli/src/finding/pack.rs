@@ -194,7 +194,8 @@ fn run(
     subject.preflight(id).map_err(|why| why.to_string())?;
     let run = subject.run_with_history(id, None);
     if let Some(why) = run.obstacle() {
-        return Err(format!("the cluster could not be run: {}", subject.secrets().mask(&why)));
+        let noun = case.config.cluster().map_or("cluster", |spec| spec.noun());
+        return Err(format!("the {noun} could not be run: {}", subject.secrets().mask(&why)));
     }
     let recorded = run.result.map_err(|why| why.to_string())?;
     let timeline = timeline(&subject.plan(id), &recorded);

@@ -44,7 +44,7 @@ impl Capabilities {
         };
         let is_real_time_cluster =
             [Capabilities::CLUSTERS.name, Capabilities::APPLICATIONS.name].contains(&self.name);
-        let use_virtual_time = "add `--deterministic` to run the cluster in virtual time";
+        let use_virtual_time = "add `--deterministic` to run its programs in virtual time";
         let (is_supported, why, hint) = match feature {
             Feature::Run | Feature::Replay | Feature::Search | Feature::Campaign => return None,
             Feature::Fault(_, effect) => {

@@ -208,7 +208,7 @@ impl RealRuns {
             if names.is_empty() {
                 return message.clone();
             }
-            format!("{message}\nskipped, because they start the same cluster: {}", names.join(", "))
+            format!("{message}\nskipped, because they start the same nodes: {}", names.join(", "))
         });
         failures.chain(state.unwritten.clone()).collect()
     }

@@ -13,7 +13,7 @@ pub(crate) const NO_TARGET: &str = "no kind of fault has a target in the referen
     faults need files, and `duplicate` and `reorder` need UDP; choose other kinds";
 
 pub(crate) const NO_NODES: &str =
-    "the cluster has too few nodes for these kinds of fault; choose other kinds";
+    "there are too few nodes for these kinds of fault; choose other kinds";
 
 /// The case with the settings and the faults that a seed draws.
 pub fn of_seed<'a>(

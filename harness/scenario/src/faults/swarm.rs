@@ -59,7 +59,8 @@ pub fn of_cluster(settings: &Settings, spec: &ClusterSpec, end: Nanos) -> Option
         if let Some(unknown) = names.into_iter().find(|name| !nodes.iter().any(|node| node == name))
         {
             let help = format!("name nodes ({}), or links such as \"n1 <-> *\"", nodes.join(", "));
-            let error = Problem::new(format!("the cluster has no node `{unknown}`")).help(help);
+            let error =
+                Problem::new(format!("the {} has no node `{unknown}`", spec.noun())).help(help);
             settings.error(&format!("faults.swarm.targets.{nth}"), error);
         }
     }
@@ -71,7 +72,8 @@ pub fn of_cluster(settings: &Settings, spec: &ClusterSpec, end: Nanos) -> Option
             swarm.most = Swarm::AIMED_CLUSTER_MOST;
         }
     }
-    Some(of_hosts(settings, swarm, "a cluster", &kinds))
+    let subject = if spec.application.is_some() { "an application" } else { "a cluster" };
+    Some(of_hosts(settings, swarm, subject, &kinds))
 }
 
 /// Rejects the kinds that the swarm of a cluster names and cannot draw.

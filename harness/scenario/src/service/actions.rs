@@ -72,7 +72,7 @@ fn check_reference(settings: &Settings, path: &str, actions: &[Action]) {
     } else {
         suggest(name, actions.iter().map(|action| action.name.as_str()), "actions")
     };
-    settings.error(path, Problem { message: format!("the cluster has no action `{name}`"), help });
+    settings.error(path, Problem { message: format!("the scenario has no action `{name}`"), help });
 }
 
 fn invalid_name(name: &str, earlier: &[Action]) -> Option<Problem> {
@@ -99,5 +99,5 @@ fn invalid_node(name: &str, spec: &ClusterSpec) -> Option<Problem> {
     known.extend(spec.roles.iter().map(|role| role.name.clone()));
     known.extend([LEADER, FOLLOWER, RANDOM].map(String::from));
     let help = suggest(name, known.iter().map(String::as_str), "targets");
-    Some(Problem { message: format!("the cluster has no node or role `{name}`"), help })
+    Some(Problem { message: format!("the {} has no node or role `{name}`", spec.noun()), help })
 }

@@ -75,7 +75,8 @@ fn message_error(fault: &FaultConfig, spec: &ClusterSpec) -> Option<Located> {
         }
         _ if spec.nodes().count() == 1 => {
             let problem = Problem::new(format!(
-                "this `{name}` waits for a message to another node, and the cluster has only one"
+                "this `{name}` waits for a message to another node, and the {} has only one",
+                spec.noun()
             ));
             let help = "name the message to a client, with at = { step = \"NAME\" }";
             Some((name.to_string(), problem.help(help)))

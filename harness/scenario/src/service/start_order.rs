@@ -34,7 +34,7 @@ fn unknown(spec: &ClusterSpec, name: &str) -> Problem {
         Some((_, role)) => Some(format!("`after` takes roles: write \"{}\"", role.name)),
         None => suggest(name, spec.roles.iter().map(|role| role.name.as_str()), "roles"),
     };
-    Problem { message: format!("the cluster has no role `{name}`"), help }
+    Problem { message: format!("the {} has no role `{name}`", spec.noun()), help }
 }
 
 /// The roles through which `from` waits for `to`, with both of them.

@@ -118,7 +118,7 @@ fn trigger_error(
             let roles = spec.roles.iter().map(|role| role.name.clone());
             let known: Vec<String> = spec.nodes().map(|(node, _)| node).chain(roles).collect();
             let help = suggest(name, known.iter().map(String::as_str), "nodes and roles");
-            let message = format!("the cluster has no node or role `{name}`");
+            let message = format!("the {} has no node or role `{name}`", spec.noun());
             Some(("at.node".to_string(), Problem { message, help }))
         }
         None if fault.place.names().any(|name| spec.is_relative_to_step(name)) => None,

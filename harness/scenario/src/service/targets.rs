@@ -148,7 +148,7 @@ fn unknown(spec: &ClusterSpec, name: &str, is_link: bool) -> Option<Problem> {
             }
             known.extend(is_link.then(|| OTHERS.to_string()));
             let help = help.or_else(|| suggest(name, known.iter().map(String::as_str), "targets"));
-            (format!("the cluster has no node or role `{name}`"), help)
+            (format!("the {} has no node or role `{name}`", spec.noun()), help)
         }
     };
     Some(Problem { message, help })

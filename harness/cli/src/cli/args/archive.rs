@@ -6,7 +6,7 @@ use std::path::PathBuf;
 // The archive that `replay` and `shrink` can write.
 #[derive(clap::Args, Debug)]
 pub struct WriteArchive {
-    /// Write the broken run of a deterministic cluster to this .tar.gz, for someone else to read
+    /// Write the broken run of an application or a deterministic cluster to this .tar.gz, for someone else to read
     /// and replay
     #[arg(id = "archive", long, value_name = "FILE")]
     pub file: Option<PathBuf>,

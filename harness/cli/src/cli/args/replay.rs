@@ -25,7 +25,7 @@ pub struct ReplayArgs {
     #[arg(long, value_name = "FROM..UNTIL", num_args = 0..=1, require_equals = true,
         default_missing_value = "..", value_parser = instants)]
     pub trace: Option<Range<Nanos>>,
-    /// Also print the logs of a deterministic cluster, merged in the order of virtual time
+    /// Also print the logs of an application or a deterministic cluster, merged in the order of virtual time
     #[arg(long)]
     pub log: bool,
     /// Repeat a run that charges computing with its CPU times, from the charges.json in its folder
@@ -39,7 +39,7 @@ pub struct ReplayArgs {
     /// The time range of the diagram and the listed steps; default: around the last fault
     #[arg(long, value_name = "FROM..UNTIL", value_parser = instants)]
     pub stretch: Option<Range<Nanos>>,
-    /// Folder for the record, history and logs of a run of a cluster
+    /// Folder for the record, history and logs of a run of an application or a cluster
     #[arg(long, value_name = "DIR", default_value = "aftermath-replay")]
     pub out: PathBuf,
     #[command(flatten)]

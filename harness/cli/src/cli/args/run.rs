@@ -21,7 +21,7 @@ pub struct RunArgs {
     #[arg(long, value_name = "NAME", value_delimiter = ',')]
     pub engine: Vec<String>,
     /// Folder for records.jsonl, cases.jsonl, summary.csv, summary.md, junit.xml, report.html,
-    /// plots, and the history and logs of each run of a cluster
+    /// plots, and the history and logs of each run of an application or a cluster
     #[arg(long, value_name = "DIR", default_value = "aftermath-out")]
     pub out: PathBuf,
     /// Also print the fault schedule that a swarm generated for the first seed of each case

@@ -28,24 +28,24 @@ pub struct SweepArgs {
     #[arg(long, value_name = "KIND", value_delimiter = ',', value_parser = swept_faults())]
     pub faults: Vec<&'static str>,
     /// The kinds of the first of two failures. The default for a strategy is those of --faults, or
-    /// else process-crash, machine-loss and pause. For a cluster, it is those that kill a node
+    /// else process-crash, machine-loss and pause. For real programs, it is those that kill a node
     #[arg(long = "first-faults", value_name = "KIND", value_delimiter = ',',
         value_parser = swept_faults())]
     pub first_faults: Vec<&'static str>,
-    /// Only this role or node of a cluster; repeatable. Default: all roles but those that only
+    /// Only this role or node of an application or a cluster; repeatable. Default: all roles but those that only
     /// answer another role, as its database does
     #[arg(long = "role", value_name = "NAME")]
     pub roles: Vec<String>,
-    /// Only the steps of a cluster whose names contain this text; repeatable
+    /// Only the steps of an application or a cluster whose names contain this text; repeatable
     #[arg(long = "step", value_name = "TEXT")]
     pub steps: Vec<String>,
-    /// Also pause the node of a cluster for this long at each step, so that it outlives its lease
+    /// Also pause the node of an application or a cluster for this long at each step, so that it outlives its lease
     #[arg(long = "pause", value_name = "SPAN", value_parser = parse_duration)]
     pub pause_ns: Option<u64>,
-    /// Inject a fault at every occurrence of a cluster's step, and not only once on each path
+    /// Inject a fault at every occurrence of a program's step, and not only once on each path
     #[arg(long)]
     pub every_point: bool,
-    /// Also inject the faults that are written in a cluster's scenario, in every run
+    /// Also inject the faults that are written in the scenario of an application or a cluster, in every run
     #[arg(long)]
     pub keep_faults: bool,
     #[arg(long, help = DETERMINISTIC)]
@@ -53,7 +53,7 @@ pub struct SweepArgs {
     /// Also inject failures into the sources of a stream job
     #[arg(long)]
     pub sources: bool,
-    /// Duration of a failure; default: the `restart` of a cluster's role or else 1s, 300ms for a
+    /// Duration of a failure; default: the `restart` of the node's role or else 1s, 300ms for a
     /// service, and the detection time plus two redirects for a strategy
     #[arg(long = "for", value_name = "SPAN", value_parser = parse_duration)]
     pub for_ns: Option<u64>,

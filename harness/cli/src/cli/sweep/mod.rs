@@ -103,7 +103,7 @@ pub fn sweep(args: &SweepArgs, registry: &Registry) -> Result<Exit, UsageError> 
     if !is_of_cluster && let Some(option) = option_of_clusters(args) {
         let path = &scenario.path;
         return Err(wrong(format!(
-            "{path}: {option} is for clusters, which have [[nodes]]; omit it"
+            "{path}: {option} is for clusters and applications, which have [[nodes]]; omit it"
         )));
     }
     let mut sweeper: Box<dyn Sweeper> = if is_of_cluster {

@@ -51,7 +51,9 @@ impl<'a> ProgramSweeper<'a> {
     pub fn new(request: &'a Request<'a>) -> Result<Self, String> {
         let Request { args, scenario, seed, .. } = *request;
         if args.sources {
-            return Err("--sources is for strategies; for a cluster, use --role".into());
+            return Err(
+                "--sources is for strategies; for an application or a cluster, use --role".into()
+            );
         }
         let options = ProgramSweepOptions {
             faults: args.faults.clone(),

@@ -345,7 +345,7 @@ const HIDDEN_DUPLICATES: &str = "a value that is written twice is read once, so 
 
 /// The note of a trial whose step did not come at the instant at which it was planned.
 const NOT_REPEATED: &str = "the run differed from the one that it was planned from before its \
-    fault came, so the cluster does not repeat exactly, and a replay may differ too";
+    fault came, so the programs do not repeat exactly, and a replay may differ too";
 
 /// The note of a trial whose recovery has outlasted the longest load.
 const LATE_RECOVERY: &str = "the node was still recovering, or still making new steps, when the \

@@ -60,7 +60,7 @@ impl CaseSweepSettings {
         options: &ProgramSweepOptions,
         spec: &ClusterSpec,
     ) -> Result<CaseSweepSettings, String> {
-        let mut kinds = kinds_named(&options.faults)?;
+        let mut kinds = kinds_named(&options.faults, spec.noun())?;
         let is_default = kinds.is_empty();
         if is_default {
             kinds.extend(SweptFaultKind::ALL.into_iter().filter(|kind| kind.is_default()));
@@ -75,7 +75,7 @@ impl CaseSweepSettings {
         let mut second_kinds = BTreeSet::new();
         if options.has_second_faults {
             second_kinds = if is_default { killing.clone() } else { kinds.clone() };
-            first_kinds = kinds_named(&options.first_faults)?;
+            first_kinds = kinds_named(&options.first_faults, spec.noun())?;
             if first_kinds.is_empty() {
                 first_kinds = if killing.is_empty() {
                     BTreeSet::from([SweptFaultKind::Crash])
@@ -104,12 +104,12 @@ impl CaseSweepSettings {
     }
 }
 
-fn kinds_named(names: &[&str]) -> Result<BTreeSet<SweptFaultKind>, String> {
+fn kinds_named(names: &[&str], noun: &str) -> Result<BTreeSet<SweptFaultKind>, String> {
     let mut kinds = BTreeSet::new();
     for name in names {
         let Some(kind) = SweptFaultKind::ALL.into_iter().find(|kind| kind.name() == *name) else {
             return Err(format!(
-                "a sweep of a cluster cannot inject {name}; choose from {}, or write it as \
+                "a sweep of this {noun} cannot inject {name}; choose from {}, or write it as \
                  [[fault]] and add --keep-faults",
                 SweptFaultKind::ALL.map(SweptFaultKind::name).join(", ")
             ));
@@ -124,7 +124,7 @@ fn nodes_named(names: &[String], spec: &ClusterSpec) -> Result<BTreeSet<String>,
     if let Some(unknown) = names.iter().find(|name| !spec.has_name(name)) {
         let roles = spec.roles.iter().map(|role| role.name.as_str());
         let hint = suggest(unknown, roles, "roles").unwrap_or_default();
-        return Err(format!("--role: the cluster has no role or node `{unknown}`; {hint}"));
+        return Err(format!("--role: the {} has no role or node `{unknown}`; {hint}", spec.noun()));
     }
     Ok(names.iter().flat_map(|name| spec.expand(name)).collect())
 }

@@ -90,7 +90,7 @@ pub fn nodes(name: &str, spec: &ClusterSpec) -> Result<Vec<String>, Problem> {
     let roles = spec.roles.iter().map(|role| role.name.clone());
     let known: Vec<String> = roles.chain(spec.nodes().map(|(node, _)| node)).collect();
     Err(Problem {
-        message: format!("the cluster has no node or role `{name}`"),
+        message: format!("the {} has no node or role `{name}`", spec.noun()),
         help: suggest(name, known.iter().map(String::as_str), "roles and nodes"),
     })
 }
