@@ -16,6 +16,7 @@
 //! | `images/` | nodes and servers from container images, and their cache |
 //! | `mistakes` | the errors for an application that cannot be judged |
 //! | `machine` | the errors on a machine that cannot sweep |
+//! | `saved_runs` | real runs that are saved, and judged again without processes |
 //! | `orders` | the four designs of `scenarios/applications/orders` |
 
 mod consumer;
@@ -31,6 +32,8 @@ mod races;
 mod recipe;
 mod recovery_times;
 mod refusals;
+#[cfg(feature = "saved-runs")]
+mod saved_runs;
 mod template;
 mod third_parties;
 mod unwatched;
