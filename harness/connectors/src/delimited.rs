@@ -5,13 +5,11 @@
 
 use crate::rows;
 use aftermath_core::application::Row;
+use aftermath_core::ids::is_hex_id;
 use std::io;
 
 /// The most lines above a header.
 const TITLE_LINES_MAX: usize = 10;
-
-/// The shortest text of hexadecimal digits that is an id, and no word.
-const HEX_ID_LENGTH_MIN: usize = 8;
 
 /// The delimiters that a `.csv` file may have, in the order in which they are looked for.
 pub const CSV_DELIMITERS: &[u8] = b",;\t";
@@ -112,8 +110,7 @@ fn is_header(cells: &[String], named: &[String]) -> bool {
         let without_number = cell.trim_end_matches(|c: char| c.is_ascii_digit());
         cell.trim_start_matches(['-', '+', '$']).starts_with(|c: char| c.is_ascii_digit())
             || (without_number.len() < cell.len() && without_number.ends_with(['-', '#']))
-            || (cell.len() >= HEX_ID_LENGTH_MIN
-                && cell.chars().all(|c| c.is_ascii_hexdigit() || c == '-'))
+            || is_hex_id(cell)
             || cell.find('@').is_some_and(|at| at > 0)
     };
     cells.iter().any(|cell| is_named(cell, named)) || !cells.iter().any(is_value)

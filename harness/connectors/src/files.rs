@@ -9,6 +9,7 @@ use crate::{pattern, rows};
 use aftermath_core::application::cells::FILE;
 use aftermath_core::application::masks::ANY;
 use aftermath_core::application::{Output, Row, Source};
+use aftermath_core::ids::has_digit;
 use std::collections::BTreeSet;
 use std::fs;
 use std::io::{self, ErrorKind};
@@ -54,7 +55,7 @@ impl Files {
         let mut kind = String::new();
         for piece in relative.to_string_lossy().split_inclusive(|c: char| !c.is_alphanumeric()) {
             let word = piece.trim_end_matches(|c: char| !c.is_alphanumeric());
-            kind += if word.contains(|c: char| c.is_ascii_digit()) { ANY } else { word };
+            kind += if has_digit(word) { ANY } else { word };
             kind += &piece[word.len()..];
         }
         kind

@@ -2,11 +2,12 @@
 
 use crate::connector::{Connector, Context};
 use crate::files::{Files, SHARED_PREFIX};
+use crate::pattern;
 use crate::sql::postgres::split_database;
 use crate::sql::sqlite::Sqlite;
-use crate::{ids, pattern};
 use aftermath_core::application::{Application, Destination, Inventory, Output, Source, Store};
 use aftermath_core::cluster::ClusterSpec;
+use aftermath_core::ids;
 use std::fs::File;
 use std::io::Read;
 use std::path::Path;

@@ -20,7 +20,7 @@
 //! | `rows`, `delimited` | how records and CSV files become rows |
 //! | `login` | the arithmetic of logins, and the advice for a refused one |
 //! | `net`, `session` | sockets, and connections that stay open |
-//! | `pattern`, `ids` | patterns with `*`, and names without their generated ids |
+//! | `pattern` | patterns with `*` |
 #![cfg(target_os = "linux")]
 
 mod append;
@@ -30,7 +30,6 @@ mod connector;
 mod delimited;
 mod files;
 mod http;
-mod ids;
 mod inventory;
 mod journal;
 mod listeners;

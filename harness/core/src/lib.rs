@@ -15,6 +15,7 @@ pub mod final_phase;
 pub mod finding;
 pub mod hash;
 pub mod hosts;
+pub mod ids;
 pub mod image;
 mod injection;
 pub mod log_lines;

@@ -10,6 +10,7 @@
 //! path, or anything in quotes, square brackets or braces. Values with only punctuation between them
 //! are one, so addresses, UUIDs and lists of any length get a single `N`.
 
+use crate::ids::{has_digit, is_hex, is_id_in_log};
 use serde_json::{Map, Value};
 use std::borrow::Cow;
 use std::collections::BTreeMap;
@@ -24,12 +25,6 @@ const BUFFER_BYTES_MIN: usize = 4096;
 
 /// The timestamp of a line starts within this many bytes.
 const TIMESTAMP_WITHIN: usize = 64;
-
-/// A word of this many hex digits is an id even if all of them are letters.
-const HEX_ID_LENGTH_MIN: usize = 7;
-
-/// A word of this many capitals is an id.
-const CAPITAL_ID_LENGTH_MIN: usize = 20;
 
 /// The characters that join two values into one.
 const JOINERS: [char; 9] = [' ', '.', ',', ':', '/', '-', '+', '_', '@'];
@@ -156,10 +151,6 @@ fn is_date_word(word: &str) -> bool {
     word.len() <= 1 || has_digit(word) || DATE_WORDS.contains(&word)
 }
 
-fn has_digit(word: &str) -> bool {
-    word.bytes().any(|byte| byte.is_ascii_digit())
-}
-
 /// The length of the bracketed group that `text` starts with, if it starts with a whole one.
 fn group_length(text: &str, open: char, close: char) -> Option<usize> {
     let mut depth = 1;
@@ -181,17 +172,7 @@ fn label_of(group: &str) -> Option<&str> {
         .and_then(|(source, _)| source.rsplit([':', '.']).next());
     let label = class.unwrap_or(inside);
     let is_plain = label.chars().all(|next| next.is_alphabetic() || " .$".contains(next));
-    Some(label).filter(|label| is_plain && !label.is_empty() && !is_id(label))
-}
-
-fn is_id(word: &str) -> bool {
-    has_digit(word)
-        || word.len() >= HEX_ID_LENGTH_MIN && is_hex(word)
-        || word.len() >= CAPITAL_ID_LENGTH_MIN && word.bytes().all(|byte| byte.is_ascii_uppercase())
-}
-
-fn is_hex(word: &str) -> bool {
-    word.bytes().all(|byte| byte.is_ascii_hexdigit())
+    Some(label).filter(|label| is_plain && !label.is_empty() && !is_id_in_log(label))
 }
 
 /// The length of the quotation that `text` starts with, if it starts with a whole one.
@@ -285,7 +266,7 @@ impl Kind {
             Some("-" | "/") => is_hex(word),
             _ => false,
         };
-        if continues_value || is_id(word) {
+        if continues_value || is_id_in_log(word) {
             self.push_value();
         } else {
             self.text += word;

@@ -2,9 +2,10 @@
 //! it. The file has one call on each line, as JSON.
 
 use crate::connector::{Connector, Context, Skips, cannot_show};
-use crate::{ids, journal, net, pattern, rows};
+use crate::{journal, net, pattern, rows};
 use aftermath_core::application::cells::CALL_NUMBER;
 use aftermath_core::application::{Row, Source, Store, counted};
+use aftermath_core::ids;
 use aftermath_core::servers::Server;
 use percent_encoding::percent_decode;
 use serde::{Deserialize, Serialize};

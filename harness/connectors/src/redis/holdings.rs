@@ -3,7 +3,8 @@
 use super::wire::{Reply, call, call_all, command, database_of};
 use crate::connector::SendError;
 use crate::session::Connection;
-use crate::{ids, pattern, rows};
+use crate::{pattern, rows};
+use aftermath_core::ids;
 use aftermath_core::servers::{Holdings, Server};
 use std::collections::BTreeMap;
 

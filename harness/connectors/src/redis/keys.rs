@@ -3,8 +3,9 @@
 use super::wire::{Reply, call, call_all, command};
 use crate::connector::SendError;
 use crate::session::Connection;
-use crate::{ids, pattern, rows};
+use crate::{pattern, rows};
 use aftermath_core::application::{Channel, Row, Source, Store};
+use aftermath_core::ids;
 use std::collections::BTreeMap;
 
 /// A key, with the name of its type.

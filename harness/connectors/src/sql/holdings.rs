@@ -7,7 +7,8 @@
 
 use super::{Database, Table, quoted};
 use crate::connector::pending_work;
-use crate::{ids, pattern};
+use crate::pattern;
+use aftermath_core::ids;
 use aftermath_core::servers::Holdings;
 use std::collections::BTreeMap;
 use std::io;

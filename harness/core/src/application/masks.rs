@@ -9,6 +9,7 @@
 //! | `x7Kp2` | `Whole` | `*` | `x7Kp2` |
 //! | `pending`, or an empty text | any | itself | none |
 
+use crate::ids::{NIL_UUID, random_id_length, uuid_length};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 
@@ -33,9 +34,6 @@ const PLACEHOLDERS: &[&str] = &[
     "{}",
 ];
 
-const UUID: &str = "xxxxxxxx-xxxx-xxxx-xxxx-xxxxxxxxxxxx";
-const NIL_UUID: &str = "00000000-0000-0000-0000-000000000000";
-
 /// The starts of dates and times. The dates 0001-01-01 and 1970-01-01 stand for no date.
 const TIMES: &[&str] = &["2ddd-dd-dd", "2ddd/dd/dd", "dd:dd", "d:dd:dd"];
 
@@ -48,10 +46,6 @@ const JULIAN_DAY_OF_1970: f64 = 2_440_587.5;
 
 /// The days from 1 March of the year 0.
 const DAYS_UNTIL_1970: i64 = 719_468;
-
-/// The shortest words that are taken for random ids: of hexadecimal digits, and of any letters.
-const HEX_LENGTH_MIN: usize = 12;
-const TOKEN_LENGTH_MIN: usize = 16;
 
 /// The most letters of a unit after a number, as in `12ms`.
 const UNIT_LENGTH_MAX: usize = 2;
@@ -146,8 +140,8 @@ fn mask_parts(cell: &str, kept_numbers: Option<&BTreeSet<usize>>) -> Masked {
 }
 
 fn generated_part(text: &str) -> Option<Part> {
-    if starts_like(text, UUID) {
-        return (!text.starts_with(NIL_UUID)).then_some(Part::Id(UUID.len()));
+    if let Some(length) = uuid_length(text, b"-") {
+        return (!text.starts_with(NIL_UUID)).then_some(Part::Id(length));
     }
     if TIMES.iter().any(|time| starts_like(text, time)) {
         let length = length_of(text, |c| c.is_ascii_digit() || "-/:.+TZ".contains(c));
@@ -168,14 +162,7 @@ fn generated_part(text: &str) -> Option<Part> {
             _ => Part::Time(digits),
         });
     }
-    // An id in base64url has `-` and `_` at random places.
-    let joined = &text[..length_of(text, |c| c.is_ascii_alphanumeric() || "-_".contains(c))];
-    let has_both_cases = joined.contains(char::is_uppercase) && joined.contains(char::is_lowercase);
-    if has_both_cases && joined.len() >= TOKEN_LENGTH_MIN {
-        return Some(Part::Id(joined.len()));
-    }
-    let is_hex = text[..word].bytes().all(|byte| byte.is_ascii_hexdigit());
-    (word >= if is_hex { HEX_LENGTH_MIN } else { TOKEN_LENGTH_MIN }).then_some(Part::Id(word))
+    random_id_length(text).map(Part::Id)
 }
 
 /// The time at the start of a text, if that is a Unix time, a Julian day or a date with a time of day.
@@ -214,12 +201,11 @@ fn number_length(text: &str) -> usize {
     if is_unit { end + unit.len() } else { end }
 }
 
-/// Whether a text starts with a form in which `d` is any digit, and `x` any hexadecimal one.
+/// Whether a text starts with a form in which `d` is any digit.
 fn starts_like(text: &str, form: &str) -> bool {
     text.len() >= form.len()
         && text.bytes().zip(form.bytes()).all(|(byte, wanted)| match wanted {
             b'd' => byte.is_ascii_digit(),
-            b'x' => byte.is_ascii_hexdigit(),
             _ => byte == wanted,
         })
 }

@@ -3,11 +3,11 @@
 //! Everything that varies gets the same placeholder, because a random hex id sometimes consists of
 //! digits only, and its name must not depend on that.
 
+use aftermath_core::ids::{is_id_in_step, is_mkstemp_suffix, temporary_suffix_length, uuid_length};
+
 const PLACEHOLDER: char = 'N';
 /// A name has at most this many characters.
 const MAX_LENGTH: usize = 60;
-/// A word of this many characters is an id if it has a digit or many capitals.
-const LONG_WORD: usize = 16;
 
 /// Replaces numbers, UUIDs, hex ids and the random parts of temporary files by `N`, and makes the
 /// text short and printable. For example, `/orders/17/pay` becomes `/orders/N/pay`.
@@ -66,7 +66,7 @@ fn is_printable(character: char) -> bool {
 
 /// Appends the general form of the word at the start of `text`, and returns the word's length.
 fn push_word(general: &mut String, text: &str) -> usize {
-    if let Some(length) = uuid_length(text) {
+    if let Some(length) = uuid_length(text, b"-_") {
         push_placeholder(general);
         return length;
     }
@@ -80,7 +80,7 @@ fn push_word(general: &mut String, text: &str) -> usize {
     let length = text.bytes().take_while(u8::is_ascii_alphanumeric).count();
     let word = &text[..length];
     let stem = word.trim_end_matches(|last: char| last.is_ascii_digit());
-    if is_id(word, stem) || (general.ends_with(['.', '-']) && is_mkstemp_suffix(word)) {
+    if is_id_in_step(word) || (general.ends_with(['.', '-']) && is_mkstemp_suffix(word)) {
         push_placeholder(general);
     } else {
         general.push_str(stem);
@@ -118,51 +118,4 @@ fn push_placeholder(general: &mut String) {
         general.pop();
     }
     general.push(PLACEHOLDER);
-}
-
-fn uuid_length(text: &str) -> Option<usize> {
-    const SHAPE: &[u8] = b"xxxxxxxx-xxxx-xxxx-xxxx-xxxxxxxxxxxx";
-    let start = text.as_bytes().get(..SHAPE.len())?;
-    let fits = start.iter().zip(SHAPE).all(|(byte, shape)| match shape {
-        b'x' => byte.is_ascii_hexdigit(),
-        _ => matches!(byte, b'-' | b'_'),
-    });
-    fits.then_some(SHAPE.len())
-}
-
-/// The C library and Rust add 6 random characters, Python 8, and the command `mktemp` 10.
-fn temporary_suffix_length(text: &str) -> Option<usize> {
-    let length =
-        text.bytes().take_while(|&byte| byte.is_ascii_alphanumeric() || byte == b'_').count();
-    matches!(length, 6 | 8 | 10).then_some(length)
-}
-
-/// Tells whether all of `word` varies. Its `stem` is the word without the digits at its end.
-fn is_id(word: &str, stem: &str) -> bool {
-    let has_digit = word.bytes().any(|byte| byte.is_ascii_digit());
-    if word.bytes().all(|byte| byte.is_ascii_hexdigit()) {
-        // Short words such as `feed`, `decade` and `db1` are written by people.
-        let is_numbered_name =
-            word.len() <= 3 && !stem.is_empty() && !stem.contains(char::is_numeric);
-        return (has_digit && !is_numbered_name) || word.len() >= 7;
-    }
-    if stem.bytes().any(|byte| byte.is_ascii_digit()) {
-        return true;
-    }
-    let capitals = stem.bytes().filter(u8::is_ascii_uppercase).count();
-    let has_random_case = capitals * 4 > stem.len() && (has_digit || capitals < stem.len());
-    stem.len() >= LONG_WORD && has_random_case
-}
-
-/// Tells whether `word` has six characters in an order of cases that no person would write.
-fn is_mkstemp_suffix(word: &str) -> bool {
-    let is_camel_case = matches!(
-        word.as_bytes(),
-        [b'a'..=b'z', b'a'..=b'z', b'A'..=b'Z', b'a'..=b'z', b'a'..=b'z', b'a'..=b'z']
-            | [b'a'..=b'z', b'a'..=b'z', b'a'..=b'z', b'A'..=b'Z', b'a'..=b'z', b'a'..=b'z']
-    );
-    word.len() == 6
-        && !is_camel_case
-        && word.bytes().any(|byte| byte.is_ascii_lowercase())
-        && word.bytes().skip(1).any(|byte| byte.is_ascii_uppercase())
 }
