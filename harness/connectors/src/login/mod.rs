@@ -9,12 +9,10 @@
 //! | `scram` | the client's side of SCRAM-SHA-256 |
 //! | `hmac` | HMAC-SHA-256, and the salted password that is made with it |
 //! | `rsa` | encrypts a password with a server's public key |
-//! | `modular` | powers of large numbers, for RSA |
 //! | `bytes` | masks and hexadecimal digits |
 
 pub mod bytes;
 mod hmac;
-mod modular;
 pub mod rsa;
 pub mod scram;
 

@@ -1,9 +1,9 @@
 //! RSA encryption with OAEP and SHA-1 (RFC 8017), in which MySQL takes a password without TLS.
 
 use super::bytes::masked;
-use super::modular::power;
 use base64::Engine;
 use base64::prelude::BASE64_STANDARD;
+use num_bigint::BigUint;
 use sha1::{Digest, Sha1};
 
 const HASH_LENGTH: usize = 20;
@@ -60,6 +60,13 @@ impl PublicKey {
     }
 }
 
+/// Modular exponentiation of big-endian numbers. The result is as long as the modulus.
+fn power(base: &[u8], exponent: &[u8], modulus: &[u8]) -> Vec<u8> {
+    let number = BigUint::from_bytes_be;
+    let digits = number(base).modpow(&number(exponent), &number(modulus)).to_bytes_be();
+    [vec![0; modulus.len() - digits.len()], digits].concat()
+}
+
 /// At least `length` bytes of MGF1.
 fn mask(seed: &[u8], length: usize) -> Vec<u8> {
     let mut mask = Vec::new();
@@ -113,5 +120,27 @@ viaeVOWc41xcaP01Zni463vCk5mKcQjMxzKTgIjG5hoM+9nQXol0IxaXKgA9TZ1t
         for line in KEY.lines() {
             assert!(PublicKey::from_pem(&KEY.replace(line, "")).is_none(), "{line}");
         }
+    }
+
+    #[test]
+    fn small_powers_are_those_of_plain_arithmetic() {
+        for modulus in [3, 1_000_003, u64::MAX - 58, u64::MAX] {
+            for base in [0, 1, 2, modulus / 3, modulus - 1] {
+                let mut expected = 1;
+                for exponent in 0..20 {
+                    let found = power(&base.to_be_bytes(), &[exponent], &modulus.to_be_bytes());
+                    assert_eq!(found, (expected as u64).to_be_bytes());
+                    expected = expected * u128::from(base) % u128::from(modulus);
+                }
+            }
+        }
+    }
+
+    #[test]
+    fn fermats_theorem_holds_for_a_prime_of_nine_words() {
+        // This is 2^521 - 1.
+        let prime = [&[1][..], &[0xff; 65]].concat();
+        let base = [&[0][..], &[0xa7; 65]].concat();
+        assert_eq!(power(&base, &prime, &prime), base);
     }
 }
