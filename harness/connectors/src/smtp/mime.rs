@@ -3,22 +3,16 @@
 //! What a library generates anew for each attempt is left out: `Date`, `Message-ID` and all other
 //! headers that are not listed here, the boundaries between parts, and their encoding.
 
-use super::encodings;
+use crate::rows::text_of;
 use aftermath_core::application::Row;
+use mail_parser::decoders::base64::base64_decode;
+use mail_parser::decoders::charsets::map::charset_decoder;
+use mail_parser::parsers::MessageStream;
+use mail_parser::{MessageParser, MessagePart, MimeHeaders};
 
 /// The headers that become columns, each with the name of its column.
 const HEADERS: [(&str, &str); 4] =
     [("from", "from"), ("subject", "subject"), ("cc", "cc"), ("reply-to", "reply_to")];
-
-/// Parts that are nested more deeply count as attachments, which bounds the recursion.
-const DEPTH_MAX: usize = 16;
-
-/// A mail, or one of its parts. Its lines end with a line feed alone.
-struct Part<'a> {
-    /// Their names are in small letters.
-    headers: Vec<(String, String)>,
-    body: &'a [u8],
-}
 
 #[derive(Default)]
 struct Contents {
@@ -27,17 +21,27 @@ struct Contents {
     attachments: Vec<String>,
 }
 
-/// The columns of a mail, except for its recipient. `sender` is that of its envelope.
+/// The columns of a mail, except for its recipient. `sender` is that of its envelope. The lines of
+/// the mail end with a line feed alone.
 pub fn columns(mail: &[u8], sender: &str) -> Row {
-    let mail = Part::parse(mail);
+    let mail = with_ends_of_headers(mail, &[]);
+    let boundaries: Vec<String> = parts(&mail).iter().filter_map(boundary_line).collect();
+    let mail = with_ends_of_headers(&mail, &boundaries);
+    let outline = without_false_boundaries(&mail, &boundaries);
+    let parts = parts(&outline);
+
     let mut row = Row::from([("from".to_string(), sender.to_string())]);
-    for (header, column) in HEADERS {
-        if let Some(value) = mail.header(header) {
-            row.insert(column.to_string(), encodings::header(value));
+    for (name, column) in HEADERS {
+        let mut headers = parts.iter().take(1).flat_map(|whole| &whole.headers);
+        if let Some(header) = headers.find(|header| header.name().eq_ignore_ascii_case(name)) {
+            let value = between(&mail, header.offset_start, header.offset_end);
+            row.insert(column.to_string(), header_text(value));
         }
     }
     let mut contents = Contents::default();
-    mail.add_to(&mut contents, 0);
+    for part in parts.iter().filter(|part| !part.is_multipart()) {
+        contents.add(part, between(&mail, part.offset_body, part.offset_end));
+    }
     if contents.texts.is_empty() {
         contents.texts = std::mem::take(&mut contents.html);
     }
@@ -51,97 +55,121 @@ pub fn columns(mail: &[u8], sender: &str) -> Row {
     row
 }
 
-fn lines(bytes: &[u8]) -> impl Iterator<Item = &[u8]> {
-    bytes.split_inclusive(|byte| *byte == b'\n')
+/// The mail itself, and then its parts at all depths.
+fn parts(mail: &[u8]) -> Vec<MessagePart<'_>> {
+    MessageParser::new().parse(mail).map(|message| message.parts).unwrap_or_default()
 }
 
-impl Part<'_> {
-    fn parse(bytes: &[u8]) -> Part<'_> {
-        let mut headers: Vec<(String, String)> = Vec::new();
-        let mut start_of_body = 0;
-        for line in lines(bytes) {
-            let text = String::from_utf8_lossy(line);
-            let text = text.trim_end_matches('\n');
-            if text.is_empty() {
-                start_of_body += line.len();
-                break;
+fn between(mail: &[u8], start: u32, end: u32) -> &[u8] {
+    mail.get(start as usize..end as usize).unwrap_or_default()
+}
+
+fn boundary_line(part: &MessagePart) -> Option<String> {
+    Some(format!("--{}", part.content_type()?.attribute("boundary")?))
+}
+
+/// Adds the empty line after the headers of a mail or a part that lacks it. A script may send its
+/// text without any header, and the parser would skip that text as malformed headers.
+fn with_ends_of_headers(mail: &[u8], boundaries: &[String]) -> Vec<u8> {
+    let mut complete = Vec::new();
+    let mut is_in_headers = true;
+    let mut follows_header = false;
+    for line in mail.split_inclusive(|byte| *byte == b'\n') {
+        let is_boundary = boundaries.iter().any(|it| it.as_bytes() == line.trim_ascii_end());
+        if is_in_headers {
+            let is_named = line.iter().find(|byte| b": ".contains(byte)) == Some(&b':');
+            let is_folded = follows_header && matches!(line, [b' ' | b'\t', ..]);
+            follows_header = (is_named || is_folded) && !is_boundary;
+            if !follows_header && line != b"\n" {
+                complete.push(b'\n');
             }
-            match (headers.last_mut(), text.split_once(':')) {
-                (Some((_, value)), _) if text.starts_with([' ', '\t']) => value.push_str(text),
-                (_, Some((name, value))) if !name.contains(' ') => {
-                    headers.push((name.to_ascii_lowercase(), value.to_string()));
-                }
-                // A script may send its text without any header.
-                _ => break,
-            }
-            start_of_body += line.len();
         }
-        Part { headers, body: &bytes[start_of_body..] }
+        is_in_headers = follows_header || is_boundary;
+        complete.extend(line);
     }
-
-    fn header(&self, name: &str) -> Option<&str> {
-        self.headers.iter().find(|(own, _)| own == name).map(|(_, value)| value.trim())
+    if is_in_headers {
+        complete.push(b'\n');
     }
+    complete
+}
 
-    /// The value of a header without its parameters, in small letters.
-    fn word(&self, header: &str) -> Option<String> {
-        Some(self.header(header)?.split(';').next()?.trim().to_ascii_lowercase())
-    }
-
-    /// A parameter of a header, such as `charset` of `Content-Type`.
-    fn parameter(&self, header: &str, name: &str) -> Option<&str> {
-        let mut parameters = self.header(header)?.split(';').filter_map(|it| it.split_once('='));
-        let is_wanted = |own: &str| own.trim().trim_end_matches('*').eq_ignore_ascii_case(name);
-        let (_, value) = parameters.find(|(own, _)| is_wanted(own))?;
-        Some(value.trim().trim_matches('"'))
-    }
-
-    fn add_to(&self, contents: &mut Contents, depth: usize) {
-        let kind = self.word("content-type").unwrap_or_else(|| "text/plain".to_string());
-        if let Some(boundary) = self.parameter("content-type", "boundary")
-            && depth < DEPTH_MAX
-        {
-            for part in between_boundaries(self.body, boundary) {
-                Part::parse(part).add_to(contents, depth + 1);
-            }
-            return;
+/// A copy of the same length, in which only whole lines look like boundaries. The parser would end a
+/// part at `--b` in the middle of a line, and drop the rest of its text.
+fn without_false_boundaries(mail: &[u8], boundaries: &[String]) -> Vec<u8> {
+    let is_boundary = |text: &[u8]| boundaries.iter().any(|it| it.as_bytes() == text);
+    let mut copy = mail.to_vec();
+    for line in copy.split_inclusive_mut(|byte| *byte == b'\n') {
+        let text = line.trim_ascii_end();
+        if is_boundary(text) || text.strip_suffix(b"--").is_some_and(is_boundary) {
+            continue;
         }
-        let encoding = self.word("content-transfer-encoding").unwrap_or_default();
-        let bytes = encodings::body(self.body, &encoding);
-        let is_attached = self.word("content-disposition").is_some_and(|it| it == "attachment");
-        let list = match kind.as_str() {
-            "text/plain" if !is_attached => &mut contents.texts,
-            "text/html" if !is_attached => &mut contents.html,
-            _ => return contents.attachments.push(self.attachment(&kind, &bytes)),
+        for at in 0..line.len() {
+            if line[at] == b'-' && boundaries.iter().any(|it| line[at..].starts_with(it.as_bytes()))
+            {
+                line[at] = b'_';
+            }
+        }
+    }
+    copy
+}
+
+/// The text of a header, which may have words such as `=?utf-8?q?Zo=C3=AB?=`.
+fn header_text(value: &[u8]) -> String {
+    let written = text_of(value).split_whitespace().collect::<Vec<_>>().join(" ");
+    let line = format!("{written}\n");
+    match MessageStream::new(line.as_bytes()).parse_unstructured().as_text() {
+        Some(text) if text.contains(char::REPLACEMENT_CHARACTER) => written,
+        text => text.unwrap_or_default().to_string(),
+    }
+}
+
+impl Contents {
+    fn add(&mut self, part: &MessagePart, body: &[u8]) {
+        let kind = match part.content_type().map(|kind| (kind.ctype(), kind.subtype())) {
+            // A part that only claims to have parts is shown as it is.
+            None | Some(("multipart", _)) => "text/plain".to_string(),
+            Some((kind, Some(subtype))) => format!("{kind}/{subtype}"),
+            Some((kind, None)) => kind.to_string(),
         };
-        let text = encodings::text(&bytes, self.parameter("content-type", "charset"));
-        list.push(text.replace("\r\n", "\n").trim_end().to_string());
-    }
-
-    /// The name of an attachment. Its bytes are not compared, because a PDF or an archive has the
-    /// time at which it was made.
-    fn attachment(&self, kind: &str, bytes: &[u8]) -> String {
-        let name = self.parameter("content-disposition", "filename");
-        let name =
-            encodings::header(name.or(self.parameter("content-type", "name")).unwrap_or(kind));
-        if bytes.trim_ascii().is_empty() { format!("{name} (empty)") } else { name }
+        let bytes = transfer_decoded(part, body).unwrap_or_else(|| body.to_vec());
+        let is_attached = part.content_disposition().is_some_and(|it| it.is_attachment());
+        let list = match kind.as_str() {
+            "text/plain" if !is_attached => &mut self.texts,
+            "text/html" if !is_attached => &mut self.html,
+            // The bytes are not compared, because a PDF or an archive has the time at which it was
+            // made.
+            _ => {
+                let name = part.attachment_name().unwrap_or(&kind);
+                let remark = if bytes.trim_ascii().is_empty() { " (empty)" } else { "" };
+                return self.attachments.push(format!("{name}{remark}"));
+            }
+        };
+        list.push(body_text(part, &bytes).replace("\r\n", "\n").trim_end().to_string());
     }
 }
 
-fn between_boundaries<'a>(body: &'a [u8], boundary: &str) -> Vec<&'a [u8]> {
-    let next = format!("--{boundary}");
-    let last = format!("--{boundary}--");
-    let mut parts = Vec::new();
-    let mut start = None;
-    let mut at = 0;
-    for line in lines(body) {
-        let is_next = line.trim_ascii_end() == next.as_bytes();
-        if is_next || line.trim_ascii_end() == last.as_bytes() {
-            parts.extend(start.map(|start| &body[start..at]));
-            start = is_next.then_some(at + line.len());
+/// The bytes of a body in base64 or quoted-printable; `None` for any other, and for a malformed one.
+fn transfer_decoded(part: &MessagePart, body: &[u8]) -> Option<Vec<u8>> {
+    match part.content_transfer_encoding()?.to_ascii_lowercase().as_str() {
+        "base64" => base64_decode(body),
+        "quoted-printable" => {
+            // The line feed before a boundary is not in the body, but may belong to a soft break.
+            let lines = [body, b"\n"].concat();
+            let (end, bytes) = MessageStream::new(&lines).decode_quoted_printable_mime(b"");
+            (end != usize::MAX).then(|| bytes.into_owned())
         }
-        at += line.len();
+        _ => None,
     }
-    parts.extend(start.map(|start| &body[start..]));
-    parts
+}
+
+/// The text of a body. The parser's own text replaces all bytes that it cannot decode by the same
+/// character, so two different mails could become equal. Here they are written like `\xe9`.
+fn body_text(part: &MessagePart, bytes: &[u8]) -> String {
+    let charset = part.content_type().and_then(|kind| kind.attribute("charset"));
+    // Programs that declare ASCII often send UTF-8.
+    let charset = charset.filter(|name| !name.to_ascii_lowercase().ends_with("ascii"));
+    match charset.and_then(|name| charset_decoder(name.as_bytes())).map(|decode| decode(bytes)) {
+        Some(text) if !text.contains(char::REPLACEMENT_CHARACTER) => text,
+        _ => text_of(bytes),
+    }
 }

@@ -60,3 +60,64 @@ fn parts_and_headers_are_decoded() {
          to=ann@x.example"
     );
 }
+
+/// The columns of a mail, apart from those of its envelope.
+fn columns(mail: &str) -> String {
+    let rows = deliver(&format!("{ENVELOPE}DATA\n{mail}.\n"), "*").1;
+    rows.replace(" from=shop@x.example", "").replace(" to=ann@x.example", "")
+}
+
+fn in_charset(charset: &str, body: &str) -> String {
+    columns(&format!(
+        "Content-Type: text/plain; charset={charset}\n\
+         Content-Transfer-Encoding: quoted-printable\n\n{body}\n"
+    ))
+}
+
+#[test]
+fn a_text_is_read_in_its_character_set() {
+    assert_eq!(in_charset("windows-1252", "5 =80"), "body=5 €");
+    assert_eq!(in_charset("KOI8-R", "=C4=C1"), "body=да");
+    assert_eq!(in_charset("shift_jis", "=93=FA=96{"), "body=日本");
+    assert_eq!(in_charset("us-ascii", "Zo=C3=AB"), "body=Zoë");
+    assert_eq!(columns("Subject: =?iso-8859-2?q?=A3=F3d=BC?=\n\n"), "body= subject=Łódź");
+}
+
+#[test]
+fn bytes_that_cannot_be_decoded_still_differ() {
+    for charset in ["utf-8", "made-up", "shift_jis", "iso-2022-kr"] {
+        assert_eq!(in_charset(charset, "Zo=EB"), r"body=Zo\xeb", "{charset}");
+    }
+    assert_eq!(columns("Subject: =?utf-8?q?Zo=EB?=\n\n"), "body= subject==?utf-8?q?Zo=EB?=");
+}
+
+#[test]
+fn text_that_follows_no_empty_line_is_not_lost() {
+    assert_eq!(columns("Order 7 is paid: 5 EUR\n\nBye\n"), "body=Order 7 is paid: 5 EUR\n\nBye");
+    assert_eq!(columns("Subject: a\npaid\n"), "body=paid subject=a");
+    assert_eq!(columns("Subject: a\n"), "body= subject=a");
+    assert_eq!(columns(""), "body=");
+    let head = "Content-Type: multipart/mixed; boundary=b\n\n";
+    assert_eq!(columns(&format!("{head}--b\none\n--b\ntwo\n--b--\n")), "body=one\ntwo");
+    assert_eq!(columns(&format!("{head}--b\n\nnot closed\n")), "body=not closed");
+    assert_eq!(columns(&format!("{head}no part\n")), "body=no part");
+}
+
+#[test]
+fn only_a_whole_line_is_a_boundary() {
+    let mail = "Content-Type: multipart/mixed; boundary=b\n\n--b\n\nuse --b\n--bb\nend\n--b--\n";
+    assert_eq!(columns(mail), "body=use --b\n--bb\nend");
+}
+
+#[test]
+fn addresses_keep_their_spelling_and_attachments_have_their_names() {
+    let mail = "Cc: \"Doe, Al\" <al@x.example>,\n\t=?utf-8?q?Zo=C3=AB?= <z@x.example>\n\
+        Content-Type: multipart/mixed; boundary=b\n\n--b\n\nhello\n\
+        --b\nContent-Disposition: attachment; filename*=utf-8''Zo%C3%AB.txt\n\nx\n\
+        --b\nContent-Type: message/rfc822\n\nSubject: inner\n\nforwarded\n--b--\n";
+    assert_eq!(
+        columns(mail),
+        "attachments=Zoë.txt, message/rfc822 body=hello \
+         cc=\"Doe, Al\" <al@x.example>, Zoë <z@x.example>"
+    );
+}
