@@ -1,5 +1,6 @@
 //! What all connectors have in common.
 
+use crate::cookies::{Cookie, add_cookies};
 use aftermath_core::application::{Destination, Message, Reading, Row, Source, Store};
 use aftermath_core::servers::Holdings;
 use serde::{Deserialize, Serialize};
@@ -57,7 +58,7 @@ pub struct Reply {
     pub location: Option<String>,
     pub fields: BTreeMap<String, Value>,
     /// The cookies that it sets. One that it removes is empty.
-    pub cookies: BTreeMap<String, String>,
+    pub cookies: Vec<Cookie>,
 }
 
 impl Reply {
@@ -66,10 +67,10 @@ impl Reply {
         percent_encoding::percent_decode_str(cookie).decode_utf8_lossy().into()
     }
 
-    /// Adds a later reply, whose fields and cookies replace those of the same names.
+    /// Adds a later reply, whose fields and cookies replace the earlier ones.
     pub fn add(&mut self, later: Reply) {
         self.fields.extend(later.fields);
-        self.cookies.extend(later.cookies);
+        add_cookies(&mut self.cookies, later.cookies);
     }
 }
 

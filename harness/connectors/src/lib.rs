@@ -12,6 +12,7 @@
 //! | `redis` | Redis and Valkey |
 //! | `brokers` | Kafka, AMQP and NATS |
 //! | `http` | HTTP inputs and outputs, and the stand-in for a third party |
+//! | `cookies` | which cookies a request of a flow gets |
 //! | `smtp` | the stand-in for a mail server |
 //! | `stand_ins`, `listeners`, `journal` | the ports, the threads and the file of a stand-in |
 //! | `tls` | the certificates and the encrypted connections of stand-ins |
@@ -27,6 +28,7 @@ mod append;
 mod brokers;
 mod command;
 mod connector;
+mod cookies;
 mod delimited;
 mod files;
 mod http;
@@ -46,6 +48,7 @@ pub mod tls;
 
 pub use append::open_input_file;
 pub use connector::{Connector, Context, Reply, SendError, Skips};
+pub use cookies::Cookie;
 pub use http::blanks::Known;
 pub use http::errors::{OrderedError, refused_keys};
 pub use http::stand_in::serve_stand_in;

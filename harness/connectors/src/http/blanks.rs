@@ -3,10 +3,11 @@
 
 use super::reply::without_host;
 use crate::connector::Reply;
+use crate::cookies::{Cookie, living_cookies};
 use aftermath_core::application::{Blank, Message};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde_json::Value;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// What a value cannot have in a URL or a form.
 const RESERVED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_').remove(b'~');
@@ -28,12 +29,16 @@ impl Known<'_> {
     /// # Errors
     /// Says which value is missing.
     pub fn complete(&self, message: &Message) -> Result<Message, String> {
-        let cookies = self.cookies();
+        let replies = self.login.iter().chain(self.replies.iter().flatten());
+        let mut cookies = living_cookies(replies.flat_map(|reply| reply.cookies.clone()));
+        let path = self.path(message, &cookies)?;
+        // A placeholder can have the cookie of any path, but prefers one that this request gets.
+        cookies.sort_by_key(|cookie| !cookie.goes_to(&path));
         let blanks = message.flow.iter().flat_map(|part| &part.blanks);
         let is_form = message.headers.iter().any(|(name, value)| {
             name.eq_ignore_ascii_case("content-type") && value.contains("x-www-form-urlencoded")
         });
-        let mut complete = message.clone();
+        let mut complete = Message { path, ..message.clone() };
         for (index, blank) in blanks.enumerate() {
             let marker = Blank::marker(index);
             let is_only_in_headers =
@@ -45,31 +50,36 @@ impl Known<'_> {
                 }
                 value => value?,
             };
-            complete.path = in_path(&complete.path, &marker, &text(&value));
             complete.body = in_body(&complete.body, &marker, &value, is_form);
             for header in complete.headers.values_mut() {
                 *header = header.replace(&marker, &text(&value));
             }
         }
+        cookies.retain(|cookie| cookie.goes_to(&complete.path));
         add_cookies(&mut complete.headers, &cookies);
         Ok(complete)
     }
 
-    fn cookies(&self) -> BTreeMap<&String, &String> {
-        let replies = self.login.iter().chain(self.replies.iter().flatten());
-        let mut cookies: BTreeMap<_, _> = replies.flat_map(|reply| &reply.cookies).collect();
-        cookies.retain(|_, value| !value.is_empty());
-        cookies
+    fn path(&self, message: &Message, cookies: &[Cookie]) -> Result<String, String> {
+        let mut path = message.path.clone();
+        for (index, blank) in message.flow.iter().flat_map(|part| &part.blanks).enumerate() {
+            let marker = Blank::marker(index);
+            if message.path.contains(&marker) {
+                path = in_path(&path, &marker, &text(&self.value(blank, cookies)?));
+            }
+        }
+        Ok(path)
     }
 
-    fn value(&self, blank: &Blank, cookies: &BTreeMap<&String, &String>) -> Result<Value, String> {
+    fn value(&self, blank: &Blank, cookies: &[Cookie]) -> Result<Value, String> {
         let (reply, request, field) = match blank {
             Blank::Cookie(name) => {
-                let Some(value) = cookies.get(name) else {
-                    let others = listed(cookies.keys().copied());
+                let Some(cookie) = cookies.iter().find(|cookie| cookie.name == *name) else {
+                    let names: BTreeSet<_> = cookies.iter().map(|cookie| &cookie.name).collect();
+                    let others = listed(names.into_iter());
                     return Err(format!("no reply has set the cookie `{name}`{others}"));
                 };
-                return Ok(Reply::decoded(value).into());
+                return Ok(Reply::decoded(&cookie.value).into());
             }
             Blank::Login(field) => (self.login, "the login".to_string(), field),
             Blank::Reply { position, field } => {
@@ -139,10 +149,10 @@ fn ends_in_string(json: &str) -> bool {
 }
 
 /// Adds the cookies to those that the scenario has written as a header.
-fn add_cookies(headers: &mut BTreeMap<String, String>, cookies: &BTreeMap<&String, &String>) {
+fn add_cookies(headers: &mut BTreeMap<String, String>, cookies: &[Cookie]) {
     let written = headers.keys().find(|name| name.eq_ignore_ascii_case("cookie")).cloned();
     let mut pairs = Vec::from_iter(written.and_then(|name| headers.remove(&name)));
-    pairs.extend(cookies.iter().map(|(name, value)| format!("{name}={value}")));
+    pairs.extend(cookies.iter().map(|Cookie { name, value, .. }| format!("{name}={value}")));
     if !pairs.is_empty() {
         headers.insert("Cookie".to_string(), pairs.join("; "));
     }

@@ -9,6 +9,7 @@
 
 use super::wire::Headers;
 use crate::connector::Reply;
+use crate::cookies::parse_cookies;
 use serde_json::Value;
 use std::collections::BTreeMap;
 
@@ -24,7 +25,7 @@ pub fn of(status: u16, headers: &Headers, body: &[u8]) -> Reply {
     if let Some(location) = &location {
         fields.insert(LOCATION.to_string(), location.as_str().into());
     }
-    let cookies = headers.all("set-cookie").filter_map(cookie).collect();
+    let cookies = parse_cookies(headers.all("set-cookie"), headers.get("date"));
     Reply { status, location, fields, cookies }
 }
 
@@ -102,17 +103,4 @@ fn character(entity: &str) -> Option<char> {
             char::from_u32(code.ok()?)
         }
     }
-}
-
-/// The name and the value in a header `Set-Cookie`. Its path, domain and lifetime are not followed.
-fn cookie(header: &str) -> Option<(String, String)> {
-    let (pair, attributes) = header.split_once(';').unwrap_or((header, ""));
-    let (name, value) = pair.split_once('=')?;
-    let removes = |attribute: &str| {
-        let attribute = attribute.trim().to_ascii_lowercase();
-        attribute == "max-age=0"
-            || (attribute.starts_with("expires=") && attribute.contains("1970"))
-    };
-    let value = if attributes.split(';').any(removes) { "" } else { value.trim() };
-    Some((name.trim().to_string(), value.to_string()))
 }

@@ -1,9 +1,10 @@
 //! The fields and cookies of a reply, and the requests that are completed with them.
 
 use crate::http::{HOST, answer, post};
-use crate::support::{Folder, message};
+use crate::support::{Folder, await_that, message};
 use aftermath_connectors::{Known, Reply};
 use aftermath_core::application::{Blank, FlowPart, Message};
+use std::time::{Duration, Instant};
 
 fn reply(headers: &str, body: &str) -> Reply {
     let destination = post(answer(&format!("HTTP/1.0 200 X\r\n{headers}\r\n{body}")).0);
@@ -61,4 +62,73 @@ fn a_flow_changes_the_cookies_of_its_login() {
     let known = Known { login: Some(&login), ..after(&first) };
     let sent = known.complete(&Message { headers, flow, ..message("") }).unwrap();
     assert_eq!(format!("{:?}", sent.headers), r#"{"A": "x=", "Cookie": "a=x%3D; c=3"}"#);
+}
+
+/// The header `Cookie` of a request that follows a reply.
+fn cookies_at(reply: &Reply, path: &str) -> String {
+    let mut sent = after(reply).complete(&request(path, "", &[])).unwrap();
+    sent.headers.remove("Cookie").unwrap_or_default()
+}
+
+fn setting(cookies: &[&str]) -> String {
+    cookies.iter().map(|cookie| format!("Set-Cookie: {cookie}\r\n")).collect()
+}
+
+#[test]
+fn a_cookie_goes_only_below_its_path() {
+    let set = ["a=all", "a=cart; Path=/cart", "b=\"2\"; path=/cart/", "a=; Path=/other; Max-Age=0"];
+    let reply = reply(&setting(&set), "");
+    for (path, cookies) in [
+        ("/", "a=all"),
+        ("/carts", "a=all"),
+        ("/other", "a=all"),
+        ("/cart?next=/", "a=cart; a=all"),
+        ("cart/7", "b=\"2\"; a=cart; a=all"),
+    ] {
+        assert_eq!(cookies_at(&reply, path), cookies, "{path}");
+    }
+}
+
+#[test]
+fn a_placeholder_prefers_the_cookie_of_the_completed_path() {
+    let set = setting(&["a=cart; Path=/cart", "a=orders; Path=/orders"]);
+    let reply = reply(&format!("{set}Location: /cart/7\r\n"), "");
+    let body_at = |path| {
+        let mut message = request(path, "~blank1~", &["location"]);
+        message.flow.as_mut().unwrap().blanks.push(Blank::Cookie("a".to_string()));
+        after(&reply).complete(&message).unwrap().body
+    };
+    assert_eq!([body_at("~blank0~"), body_at("/elsewhere")], ["cart", "orders"]);
+}
+
+#[test]
+fn an_expiry_date_counts_from_the_date_of_its_response() {
+    let is_kept = |date: &str, attributes: &str| {
+        let reply = reply(&format!("{date}Set-Cookie: a=1; {attributes}\r\n"), "");
+        cookies_at(&reply, "/") == "a=1"
+    };
+    let date = "Date: Mon, 01 Jan 2001 00:00:00 GMT\r\n";
+    assert!(is_kept(date, "Expires=Tue, 02 Jan 2001 00:00:00 GMT"));
+    assert!(!is_kept("", "Expires=Tue, 02 Jan 2001 00:00:00 GMT"));
+    assert!(is_kept("", "Expires=Fri, 31 Dec 9999 23:59:59 GMT"));
+    assert!(is_kept(date, "Max-Age=99999999999999999999; Expires=Thu, 01 Jan 1970 00:00:00 GMT"));
+    assert!(is_kept(date, "Expires=never"));
+    for removal in [
+        "Max-Age=-1",
+        "Expires=Sun, 31 Dec 2000 23:59:59 GMT",
+        "expires=Thu, 01-Jan-1970 00:00:01 GMT",
+        "expires=Thu, 01 Jan 1970 00:00:00 UTC",
+        "expires=Thu, 01 Jan 1970 00:00:00 -0000",
+    ] {
+        assert!(!is_kept(date, removal), "{removal}");
+    }
+}
+
+#[test]
+fn a_cookie_expires_also_after_its_reply_was_passed_on() {
+    let json = serde_json::to_string(&reply(&setting(&["a=1; Max-Age=1", "b=2; Max-Age=600"]), ""));
+    let start = Instant::now();
+    let reply: Reply = serde_json::from_str(&json.unwrap()).unwrap();
+    await_that(|| cookies_at(&reply, "/") == "b=2");
+    assert!(start.elapsed() >= Duration::from_secs(1));
 }

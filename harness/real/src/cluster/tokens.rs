@@ -2,7 +2,7 @@
 //! know them, so they are masked here, before the result leaves the sandbox.
 
 use super::threads::Lock;
-use aftermath_connectors::Reply;
+use aftermath_connectors::{Cookie, Reply};
 use aftermath_core::application::{Application, Blank};
 use aftermath_core::workload::Recorded;
 use serde_json::Value;
@@ -32,7 +32,7 @@ impl Tokens {
     /// because outputs are compared by them.
     pub fn add_issued(&self, application: &Application, login: usize, reply: &Reply) {
         let mut issued: Vec<String> = Vec::new();
-        for (name, value) in &reply.cookies {
+        for Cookie { name, value, .. } in &reply.cookies {
             if is_secret_name(name) || value.len() >= LONG_COOKIE {
                 let value = value.trim_matches('"');
                 issued.extend([value.to_string(), Reply::decoded(value)]);

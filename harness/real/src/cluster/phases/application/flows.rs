@@ -14,7 +14,7 @@ use super::ask::ask_sender;
 use super::progress::Progress;
 use crate::cluster::builtin::requests::{Delivery, Request};
 use crate::error::{Error, Result};
-use aftermath_connectors::{Known, Reply};
+use aftermath_connectors::{Cookie, Known, Reply};
 use aftermath_core::application::{Destination, Message};
 
 const UNAUTHORIZED: u16 = 401;
@@ -165,7 +165,9 @@ impl Browser<'_> {
         // A flow must not go on with what it has kept of the old session.
         for (message, reply) in &mut sessions.replies {
             if self.login_of(*message) == Some(login) {
-                reply.cookies.retain(|name, _| !session.cookies.contains_key(name));
+                reply
+                    .cookies
+                    .retain(|kept| !session.cookies.iter().any(|new| new.has_same_place(kept)));
             }
         }
         sessions.logins.insert(login, session);
@@ -181,7 +183,9 @@ impl Browser<'_> {
         let Progress { run, application, sessions, .. } = self.progress;
         let Some(login) = self.login_of(message) else { return };
         let mut cookies = reply.cookies.clone();
-        cookies.retain(|name, _| sessions.lock().logins[&login].cookies.contains_key(name));
+        cookies.retain(|cookie| {
+            sessions.lock().logins[&login].cookies.iter().any(|first| first.name == cookie.name)
+        });
         run.tokens.add_issued(application, login, &Reply { cookies, ..Reply::default() });
     }
 
@@ -203,8 +207,11 @@ impl Browser<'_> {
         let Some(session) = login.and_then(|login| sessions.logins.get(&login)) else {
             return false;
         };
-        let is_renewed = |(name, value): (&String, &String)| {
-            session.cookies.get(name).is_some_and(|first| first != value)
+        let is_renewed = |cookie: &Cookie| {
+            session
+                .cookies
+                .iter()
+                .any(|first| first.has_same_place(cookie) && first.value != cookie.value)
         };
         sessions.replies.iter().any(|(other, reply)| {
             self.login_of(*other) == login
