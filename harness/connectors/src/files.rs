@@ -1,14 +1,14 @@
-//! Files as outputs: finds those that match a pattern, and reads each by its extension.
+//! Files as outputs: finds those that match a pattern, and collects their rows.
 //!
-//! A crash can tear a file anywhere. That is a finding and no mistake of the user, so no content is an
-//! error here, and whatever cannot be parsed still becomes a row.
+//! A gzip or Parquet file that is not whole adds a row with the column [`TORN`] to the final read.
+//! A poll leaves that row out, because every such file is incomplete while it is being written.
 
 use crate::connector::{Connector, Context, cannot_show};
-use crate::delimited::{self, CSV_DELIMITERS};
-use crate::{pattern, rows};
-use aftermath_core::application::cells::FILE;
+use crate::file_rows::{FileRows, read_file};
+use crate::pattern;
+use aftermath_core::application::cells::{FILE, TORN};
 use aftermath_core::application::masks::ANY;
-use aftermath_core::application::{Output, Row, Source};
+use aftermath_core::application::{Output, Reading, Row, Source};
 use aftermath_core::ids::has_digit;
 use std::collections::BTreeSet;
 use std::fs;
@@ -47,11 +47,39 @@ impl Files {
         Ok(found.into_iter().collect())
     }
 
-    /// The path of a file within its folder, without the words that may be numbers, times or ids.
-    fn kind_of_file(&self, path: &Path) -> String {
+    fn rows_and_torn_files(&self, source: &Source) -> io::Result<(Vec<Row>, Vec<Row>)> {
+        let Source::Files(pattern) = source else {
+            return Err(cannot_show(source));
+        };
+        let (mut all, mut torn) = (Vec::new(), Vec::new());
+        for path in self.matching(pattern)? {
+            let FileRows { mut rows, damage } =
+                read_file(&path, &self.named).map_err(|error| unreadable(&path, error))?;
+            if pattern.contains('*') {
+                let file = self.kind_of_file(&path);
+                for row in &mut rows {
+                    row.insert(FILE.to_string(), file.clone());
+                }
+            }
+            all.extend(rows);
+            if let Some(damage) = damage {
+                let file = self.relative(&path).display();
+                torn.push(Row::from([(TORN.to_string(), format!("{file} ({damage})"))]));
+            }
+        }
+        Ok((all, torn))
+    }
+
+    /// The path of a file within the folder of its node, or within the shared one.
+    fn relative<'a>(&self, path: &'a Path) -> &'a Path {
         let of_nodes = self.nodes.iter().map(|node| self.context.nodes_folder.join(node));
         let mut folders = of_nodes.chain([self.context.shared_folder.clone()]);
-        let relative = folders.find_map(|folder| path.strip_prefix(folder).ok()).unwrap_or(path);
+        folders.find_map(|folder| path.strip_prefix(folder).ok()).unwrap_or(path)
+    }
+
+    /// The path of a file within its folder, without the words that may be numbers, times or ids.
+    fn kind_of_file(&self, path: &Path) -> String {
+        let relative = self.relative(path);
         let mut kind = String::new();
         for piece in relative.to_string_lossy().split_inclusive(|c: char| !c.is_alphanumeric()) {
             let word = piece.trim_end_matches(|c: char| !c.is_alphanumeric());
@@ -72,22 +100,14 @@ impl Files {
 
 impl Connector for Files {
     fn read(&mut self, source: &Source) -> io::Result<Vec<Row>> {
-        let Source::Files(pattern) = source else {
-            return Err(cannot_show(source));
-        };
-        let mut rows = Vec::new();
-        for path in self.matching(pattern)? {
-            let mut own =
-                read_file(&path, &self.named).map_err(|error| unreadable(&path, error))?;
-            if pattern.contains('*') {
-                let file = self.kind_of_file(&path);
-                for row in &mut own {
-                    row.insert(FILE.to_string(), file.clone());
-                }
-            }
-            rows.extend(own);
-        }
-        Ok(rows)
+        Ok(self.rows_and_torn_files(source)?.0)
+    }
+
+    fn read_whole(&mut self, source: &Source) -> io::Result<Reading> {
+        let (mut rows, torn) = self.rows_and_torn_files(source)?;
+        // They come last, so that they also count where only the last row is compared.
+        rows.extend(torn);
+        Ok(Reading { rows, omission: None })
     }
 }
 
@@ -136,18 +156,4 @@ fn find(path: &Path, parts: &[&str], found: &mut BTreeSet<PathBuf>) -> io::Resul
 
 fn is_absent(error: &io::Error) -> bool {
     matches!(error.kind(), ErrorKind::NotFound | ErrorKind::NotADirectory)
-}
-
-fn read_file(path: &Path, named: &[String]) -> io::Result<Vec<Row>> {
-    let written = fs::read(path)?;
-    let bytes = rows::decoded(&written);
-    match path.extension().unwrap_or_default().to_string_lossy().to_lowercase().as_str() {
-        "csv" => delimited::read(&bytes, CSV_DELIMITERS, named),
-        "tsv" => delimited::read(&bytes, b"\t", named),
-        "json" => Ok(rows::from_document(&bytes)),
-        "avro" | "gz" | "orc" | "parquet" | "zst" => {
-            Err(io::Error::other("`files` reads only text: use a `command` that prints the rows"))
-        }
-        _ => Ok(rows::from_lines(&bytes)),
-    }
 }

@@ -18,7 +18,7 @@
 //! | `tls` | the certificates and the encrypted connections of stand-ins |
 //! | `command`, `append`, `files` | scripts, files as inputs, and files as outputs |
 //! | `inventory` | the list of all places that have data |
-//! | `rows`, `delimited` | how records and CSV files become rows |
+//! | `rows`, `file_rows`, `delimited` | how records, files and CSV become rows |
 //! | `login` | the arithmetic of logins, and the advice for a refused one |
 //! | `net`, `session` | sockets, and connections that stay open |
 //! | `pattern` | patterns with `*` |
@@ -30,6 +30,7 @@ mod command;
 mod connector;
 mod cookies;
 mod delimited;
+mod file_rows;
 mod files;
 mod http;
 mod inventory;

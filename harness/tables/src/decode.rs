@@ -10,6 +10,7 @@ pub type Chunks = Box<dyn FnMut(&mut Vec<u8>) -> Result<bool, Problem>>;
 /// Bytes that are read at once. A block of this size stays in the processor's cache.
 pub(super) const CHUNK: usize = 128 << 10;
 
+pub(super) const GZIP: &[u8] = b"\x1f\x8b";
 pub(super) const PARQUET: &[u8] = b"PAR1\x15";
 
 pub(super) const SAVE_AS_UTF8: &str =
@@ -38,7 +39,7 @@ pub fn chunks(stream: impl Read + 'static) -> Result<Chunks, Problem> {
     let mut failed: fn(io::Error) -> Problem = |error| Problem::new(error.to_string());
     let mut start = Vec::new();
     read(&mut stream, &mut start).map_err(failed)?;
-    if start.starts_with(b"\x1f\x8b") {
+    if start.starts_with(GZIP) {
         failed = |error| {
             let help = "check the file with `gzip -t`, or unpack it with `gzip -d`";
             Problem::new(format!("cannot unpack it: {error}")).help(help)

@@ -21,6 +21,8 @@ mod logs;
 pub mod meaning;
 pub mod notation;
 pub mod number;
+#[cfg(feature = "gzip")]
+pub mod packed;
 #[cfg(feature = "parquet")]
 mod parquet;
 mod partitions;

@@ -42,7 +42,7 @@ pub fn chunks(
     let reader = guarded(|| SerializedFileReader::new(file))?;
     let schema = guarded(|| readable(reader.metadata().file_metadata().schema(), asked))?;
     let all = reader.metadata().file_metadata().num_rows().max(1) as u64;
-    let mut rows = Rows { reader, schema, next_group: 0, group: None, int96: Vec::new() };
+    let mut rows = Rows::new(Box::new(reader), schema);
     Ok(Box::new(move |out| {
         let mut text = String::new();
         let mut count = 0;
@@ -56,6 +56,18 @@ pub fn chunks(
         out.extend(text.as_bytes());
         Ok(count > 0)
     }))
+}
+
+/// Appends all rows of a file in memory.
+#[cfg(feature = "gzip")]
+pub fn append_all(file: Vec<u8>, out: &mut String) -> Result<(), Problem> {
+    guarded(|| {
+        let reader = SerializedFileReader::new(bytes::Bytes::from(file))?;
+        let schema = readable(reader.metadata().file_metadata().schema(), None)?;
+        let mut rows = Rows::new(Box::new(reader), schema);
+        while rows.next(out)? {}
+        Ok(())
+    })
 }
 
 /// The columns that can be read. One that cannot is an error only if it is asked for; `None` asks for
@@ -111,7 +123,7 @@ fn unread(why: &str) -> ParquetError {
 }
 
 struct Rows {
-    reader: SerializedFileReader<File>,
+    reader: Box<dyn FileReader>,
     schema: SchemaDescPtr,
     next_group: usize,
     group: Option<ReaderIter>,
@@ -120,6 +132,10 @@ struct Rows {
 }
 
 impl Rows {
+    fn new(reader: Box<dyn FileReader>, schema: SchemaDescPtr) -> Rows {
+        Rows { reader, schema, next_group: 0, group: None, int96: Vec::new() }
+    }
+
     /// Appends the next row, if there is one.
     fn next(&mut self, out: &mut String) -> Result<bool> {
         loop {

@@ -35,7 +35,7 @@ fn a_torn_last_line_is_a_row() {
 fn no_cell_of_a_csv_file_is_lost() {
     assert_eq!(rows_of("a.csv", "n,n\n1,2,3\n"), "column_3=3 n=1 n_2=2");
     assert_eq!(rows_of("a.tsv", "n\twho\n1\ta,b\n"), "n=1 who=a,b");
-    assert_has(rows_of("a.parquet", "PAR1"), "use a `command`");
+    assert_has(rows_of("a.avro", "Obj"), "use a `command`");
 }
 
 #[test]

@@ -9,6 +9,7 @@ mod flows;
 mod http;
 mod logins;
 mod old_redis;
+mod packed;
 mod smtp;
 mod sqlite;
 mod stand_in;

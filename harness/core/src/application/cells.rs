@@ -29,6 +29,10 @@ pub const CALL_NUMBER: &str = "#call";
 /// digit. It is not compared as a cell, but a row must not move to the file of other rows.
 pub const FILE: &str = "#file";
 
+/// The only column of the row that stands for a gzip or Parquet file that is not whole. It names the
+/// file and its damage. No reference run may have such a row, so it is always a difference.
+pub const TORN: &str = "#torn";
+
 /// The names that APIs give to the number of all rows, in small letters and without `_`.
 const COUNTS: &[&str] = &["count", "totalcount", "totalelements", "totalitems", "totalresults"];
 

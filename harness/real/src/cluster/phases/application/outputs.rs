@@ -6,7 +6,8 @@ use super::staleness::Staleness;
 use crate::cluster::builtin::requests::{NewRows, Request};
 use crate::cluster::threads::in_parallel;
 use crate::error::{Error, Result};
-use aftermath_core::application::{Change, Reading};
+use aftermath_core::application::cells::TORN;
+use aftermath_core::application::{Change, OutputLog, Reading};
 use std::sync::atomic::Ordering;
 use std::thread::sleep;
 use std::time::Duration;
@@ -128,6 +129,32 @@ fn read(progress: &Progress, output: usize) -> Result<()> {
     if let Ok(Reading { rows, omission }) = reading {
         log.rows = rows;
         log.omission = omission;
+    }
+    Ok(())
+}
+
+/// The first gzip or Parquet file of an output that was not whole at the last read, with its damage.
+pub fn torn_file(log: &OutputLog) -> Option<&String> {
+    log.rows.iter().find_map(|row| row.get(TORN))
+}
+
+/// Fails if a reference run ends with a file that is not whole. The same damage would otherwise be
+/// expected of the other runs, and the rows that it hides would never be compared.
+pub fn require_whole_files(progress: &Progress) -> Result<()> {
+    if !progress.plan.is_reference {
+        return Ok(());
+    }
+    for output in 0..progress.application.outputs.len() {
+        let file = torn_file(&progress.run.recorded.lock().application.outputs[output]).cloned();
+        if let Some(file) = file {
+            return Err(Error::Setup(format!(
+                "the output `{}` has an unfinished or unreadable file after a run without faults: \
+                 {file}\n  Let the application close its files when it is idle, or read them with a \
+                 `command`.{}",
+                progress.application.outputs[output].name,
+                progress.log_endings(&[])
+            )));
+        }
     }
     Ok(())
 }

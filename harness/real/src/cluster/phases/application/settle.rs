@@ -77,6 +77,7 @@ pub fn settle(progress: &Progress) -> Result<()> {
         quiet_for = confirm(progress)?;
     }
     progress.is_over.store(true, Ordering::SeqCst);
+    outputs::require_whole_files(progress)?;
     let quiet_for_ns = is_settled.then_some(quiet_for.as_nanos() as u64);
     let log_endings = progress.log_endings(&[]);
     check_nodes(progress);
@@ -161,7 +162,12 @@ fn await_rows(progress: &Progress, drain: Duration) -> Result<bool> {
 pub fn has_met_goals(progress: &Progress) -> bool {
     let recorded = progress.run.recorded.lock();
     let mut outputs = recorded.application.outputs.iter().zip(&progress.plan.goals);
-    outputs.all(|(log, goal)| log.error.is_none() && goal.iter().all(|goal| goal.is_met(&log.rows)))
+    outputs.all(|(log, goal)| {
+        // A file that is not whole may still be being written.
+        log.error.is_none()
+            && outputs::torn_file(log).is_none()
+            && goal.iter().all(|goal| goal.is_met(&log.rows))
+    })
 }
 
 fn ask_servers(progress: &Progress) -> Result<Result<Holdings, String>> {
