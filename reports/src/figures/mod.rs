@@ -38,7 +38,6 @@ use crate::sections::{Kind, sections_of};
 use crate::sweep::SweepCell;
 use crate::{paint, style};
 use aftermath_record::files::RenderError;
-use aftermath_record::measure::Axes;
 use aftermath_record::record::RunIdentity;
 use aftermath_record::row::Row;
 use aftermath_record::summary::Report;
@@ -183,11 +182,6 @@ pub fn of_run(run: &RunIdentity, timeline: &Timeline) -> Option<Figure> {
 /// The dataflow of a run; `struck` names the fault in two or three words.
 pub fn of_dataflow(timeline: &Timeline, struck: &str) -> Figure {
     figure("dataflow", 0, dataflow::dataflow(&timeline.dataflow, struck))
-}
-
-/// The trade-off figure of the rows of a scenario, with the default axes.
-pub fn of_costs(rows: &[Row]) -> Figure {
-    figure("tradeoff", 0, tradeoff::tradeoff(rows, Axes::default()))
 }
 
 /// One curve for each timeline, all at the same scale.

@@ -4,7 +4,7 @@ use super::*;
 use crate::sample;
 use crate::scene::Shape;
 use crate::sweep::Tally;
-use aftermath_record::measure::Measure;
+use aftermath_record::measure::{Axes, Measure};
 use aftermath_record::record::{Record, Time};
 
 /// Asserts that every figure of these records is legible; returns the names of the figures.

@@ -24,9 +24,6 @@ pub const COLUMNS: [(Quantity, &str); 5] = [
     (Quantity::NormalAgain, "recovery time"),
 ];
 
-/// The column for the share of outputs that were late or are missing.
-pub const AFFECTED: (Quantity, &str) = (Quantity::Affected, "affected");
-
 /// The claim of a row; "not covered" when no run was covered.
 pub fn claimed(row: &Row) -> String {
     if let Some(runs) = &row.history {

@@ -221,11 +221,6 @@ impl Inbox {
         from.map(|u| (u.channel, open(u))).collect()
     }
 
-    /// Whether this node has asked only for what comes next on a channel, and nothing has come.
-    pub fn wants_next_only(&self, cx: &Cx, channel: ChannelId) -> bool {
-        self.skipped_at(cx, channel).is_some()
-    }
-
     /// When this node gave up the earlier inputs of a channel, ns, if nothing has come since. It
     /// then knows no position at which it continues.
     pub fn skipped_at(&self, cx: &Cx, channel: ChannelId) -> Option<Nanos> {

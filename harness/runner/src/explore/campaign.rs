@@ -339,18 +339,8 @@ pub fn threads(blocks: &[Block], jobs: usize) -> usize {
 }
 
 /// Runs units on so many threads. `finished` is called after each, from any thread. No unit is
-/// started once `stopped` says so; those that have begun are finished.
-pub fn run_units<'a>(
-    units: impl Iterator<Item = Unit<'a>> + Send,
-    jobs: usize,
-    finished: &(dyn Fn(&Unit, Vec<JudgedRun>) + Sync),
-    stopped: &(dyn Fn() -> bool + Sync),
-) {
-    run_units_with(None, units, jobs, finished, stopped);
-}
-
-/// The same, with real runs of workloads made by `real`. A unit whose case cannot be set up is not
-/// passed to `finished`.
+/// started once `stopped` says so; those that have begun are finished. `real` makes the real runs of
+/// workloads. A unit whose case cannot be set up is not passed to `finished`.
 pub fn run_units_with<'a>(
     real: Option<&RealRuns>,
     units: impl Iterator<Item = Unit<'a>> + Send,
