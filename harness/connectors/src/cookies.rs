@@ -3,9 +3,9 @@
 //! Lifetimes pass on the clock of the run, which is virtual if the run is, and which no fault moves.
 //! `Expires` counts from the `Date` of its response, so a server's wrong clock does not shorten it.
 //!
-//! Unlike in a browser, a cookie without `Path` goes to all paths, since released scenarios rely on
-//! that. `Domain` and `Secure` are ignored, because a scenario calls nodes by their own names over
-//! plain HTTP, and not by the public name of the application.
+//! A scenario calls nodes directly, and not through the proxy that gives the application its public
+//! name, its TLS and perhaps other paths. So `Domain` and `Secure` are ignored, and `Path` only
+//! chooses among the cookies of one name. Released scenarios rely on that.
 
 use cookie::time::OffsetDateTime;
 use serde::{Deserialize, Serialize};
@@ -36,7 +36,7 @@ impl Cookie {
         self.name == other.name && self.path == other.path
     }
 
-    /// Whether a request has this cookie. That of `/cart` goes to `/cart/7`, but not to `/carts`.
+    /// Whether its path covers a request. That of `/cart` covers `/cart/7`, but not `/carts`.
     pub(crate) fn goes_to(&self, target: &str) -> bool {
         let path = target.split('?').next().unwrap_or_default();
         let path = path.strip_prefix('/').unwrap_or(path);
@@ -65,6 +65,18 @@ pub fn living_cookies(set: impl IntoIterator<Item = Cookie>) -> Vec<Cookie> {
     cookies.retain(Cookie::is_alive);
     cookies.sort_by_key(|cookie| (Reverse(cookie.path.len()), cookie.name.clone()));
     cookies
+}
+
+/// The cookies that a request gets: those whose paths cover it, and for each other name the first one.
+pub(crate) fn cookies_for(target: &str, cookies: &[Cookie]) -> Vec<Cookie> {
+    let (mut sent, others): (Vec<_>, Vec<_>) =
+        cookies.iter().cloned().partition(|cookie| cookie.goes_to(target));
+    for cookie in others {
+        if sent.iter().all(|known| known.name != cookie.name) {
+            sent.push(cookie);
+        }
+    }
+    sent
 }
 
 /// The cookies in the headers `Set-Cookie` of a response. `date` is its header `Date`.

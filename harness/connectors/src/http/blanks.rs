@@ -3,7 +3,7 @@
 
 use super::reply::without_host;
 use crate::connector::Reply;
-use crate::cookies::{Cookie, living_cookies};
+use crate::cookies::{Cookie, cookies_for, living_cookies};
 use aftermath_core::application::{Blank, Message};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde_json::Value;
@@ -55,8 +55,7 @@ impl Known<'_> {
                 *header = header.replace(&marker, &text(&value));
             }
         }
-        cookies.retain(|cookie| cookie.goes_to(&complete.path));
-        add_cookies(&mut complete.headers, &cookies);
+        add_cookies(&mut complete.headers, &cookies_for(&complete.path, &cookies));
         Ok(complete)
     }
 

@@ -75,14 +75,14 @@ fn setting(cookies: &[&str]) -> String {
 }
 
 #[test]
-fn a_cookie_goes_only_below_its_path() {
+fn the_path_of_a_request_chooses_among_the_cookies_of_one_name() {
     let set = ["a=all", "a=cart; Path=/cart", "b=\"2\"; path=/cart/", "a=; Path=/other; Max-Age=0"];
     let reply = reply(&setting(&set), "");
     for (path, cookies) in [
-        ("/", "a=all"),
-        ("/carts", "a=all"),
-        ("/other", "a=all"),
-        ("/cart?next=/", "a=cart; a=all"),
+        ("/", "a=all; b=\"2\""),
+        ("/carts", "a=all; b=\"2\""),
+        ("/other", "a=all; b=\"2\""),
+        ("/cart?next=/", "a=cart; a=all; b=\"2\""),
         ("cart/7", "b=\"2\"; a=cart; a=all"),
     ] {
         assert_eq!(cookies_at(&reply, path), cookies, "{path}");
