@@ -36,7 +36,8 @@ def notices(package: dict[str, Any]) -> list[str]:
     return [
         file.read_text(encoding="utf-8", errors="replace").strip()
         for file in files
-        if file.is_file() and file.name.upper().startswith(NOTICE_PREFIXES)
+        if file.is_file()
+        and (file.name.upper().startswith(NOTICE_PREFIXES) or file.parent.name == "LICENSES")
     ]
 
 
