@@ -133,37 +133,34 @@ mod wide {
             assert!(printed.contains("more steps than in the baseline"), "{printed}");
             assert_eq!(printed.contains("lost 0 → 30"), code == 1, "{printed}");
         }
+    }
 
-        #[test]
-        #[ignore = "wide"]
-        fn a_limit_on_the_mean_weighs_each_step_by_its_time() {
-            // A fault t before a commit misses it if the restart of 6.5 s and the replay take longer. The
-            // replay has 306.5 s - t of input and gains 9 s a second, so t < 36.5 s. That is also the mean.
-            let result = pick(&stepped(), &["--case", LONG, "--require", "downtime.mean < 38s"], 0);
-            assert_eq!(result["pick"]["stepped"], Value::Null, "{result:#}");
-            pick(&stepped(), &["--case", LONG, "--require", "downtime.mean < 35s"], 1);
+    #[test]
+    #[ignore = "wide"]
+    fn a_limit_on_the_mean_weighs_each_step_by_its_time() {
+        // A fault t before a commit misses it if the restart of 6.5 s and the replay take longer. The
+        // replay has 306.5 s - t of input and gains 9 s a second, so t < 36.5 s. That is also the mean.
+        let result = pick(&stepped(), &["--case", LONG, "--require", "downtime.mean < 38s"], 0);
+        assert_eq!(result["pick"]["stepped"], Value::Null, "{result:#}");
+        pick(&stepped(), &["--case", LONG, "--require", "downtime.mean < 35s"], 1);
+    }
 
-            #[test]
-            #[ignore = "wide"]
-            fn a_baseline_compares_the_worst_and_the_mean_although_the_steps_move() {
-                let scratch = Scratch::new("stepped-baseline");
-                let baseline = scratch.at("baseline.toml");
-                let check = |redirect: &str, option: &[&str]| {
-                    let text = stepped()
-                        .replace(r#"redirect = "2s""#, &format!("redirect = '{redirect}'"));
-                    let path = scratch.write("job.toml", text);
-                    let out = scratch.at("out");
-                    let command =
-                        ["check", &path, "--case", LONG, "--baseline", &baseline, "--out", &out];
-                    aftermath(&[&command, option].concat())
-                };
-                check("2s", &["--bless"]).exits(0);
-                check("2s", &[]).exits(0);
-                let changes =
-                    check("4s", &["--fail-on", "regression", "--details"]).exits(1).stdout;
-                assert!(changes.contains("mean.output.stopped"), "{changes}");
-                assert!(!changes.contains("stratum"), "{changes}");
-            }
-        }
+    #[test]
+    #[ignore = "wide"]
+    fn a_baseline_compares_the_worst_and_the_mean_although_the_steps_move() {
+        let scratch = Scratch::new("stepped-baseline");
+        let baseline = scratch.at("baseline.toml");
+        let check = |redirect: &str, option: &[&str]| {
+            let text = stepped().replace(r#"redirect = "2s""#, &format!("redirect = '{redirect}'"));
+            let path = scratch.write("job.toml", text);
+            let out = scratch.at("out");
+            let command = ["check", &path, "--case", LONG, "--baseline", &baseline, "--out", &out];
+            aftermath(&[&command, option].concat())
+        };
+        check("2s", &["--bless"]).exits(0);
+        check("2s", &[]).exits(0);
+        let changes = check("4s", &["--fail-on", "regression", "--details"]).exits(1).stdout;
+        assert!(changes.contains("mean.output.stopped"), "{changes}");
+        assert!(!changes.contains("stratum"), "{changes}");
     }
 }

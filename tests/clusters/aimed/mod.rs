@@ -165,31 +165,31 @@ mod wide {
         let ran = campaign(&file, "recovery", &out, &["--seeds", "0..5", "--jobs", "1"]).exits(0);
         assert!(ran.unwrapped().contains("3 of them done before"));
         assert_eq!(hashes(&out), whole);
+    }
 
-        #[test]
-        #[ignore = "wide"]
-        fn a_sweep_lets_a_write_overtake_one_to_another_file() {
-            let scratch = Scratch::new("aimed-two-files");
-            let text = fs::read_to_string(format!("{FOLDER}/two_files.toml")).unwrap();
-            // The disk takes the files in the order of their names, so `log` is once first and once last.
-            for (log_is, size_is, size_file) in [
-                ("overwritten", "overwritten", "count"),
-                ("overwritten", "overwritten", "meta"),
-                ("appended", "overwritten", "meta"),
-                ("overwritten", "appended", "count"),
-                ("appended", "appended", "meta"),
-            ] {
-                let buggy = text
-                    .replace("LOG_IS = \"overwritten\"", &format!("LOG_IS = {log_is:?}"))
-                    .replace("SIZE_IS = \"overwritten\"", &format!("SIZE_IS = {size_is:?}"))
-                    .replace("meta", size_file);
-                let correct = buggy.replace("BUG = \"1\"", "BUG = \"0\"");
-                for (text, code) in [(buggy, 1), (correct, 0)] {
-                    let file = scratch.write("store.toml", format!("here = {FOLDER:?}\n{text}"));
-                    let out = scratch.at(&format!("{log_is}-{size_is}-{size_file}-{code}"));
-                    let options = ["--faults", "power-loss", "--step", "write", "--out", &out];
-                    aftermath(&[&["sweep", &file], &options[..]].concat()).exits(code);
-                }
+    #[test]
+    #[ignore = "wide"]
+    fn a_sweep_lets_a_write_overtake_one_to_another_file() {
+        let scratch = Scratch::new("aimed-two-files");
+        let text = fs::read_to_string(format!("{FOLDER}/two_files.toml")).unwrap();
+        // The disk takes the files in the order of their names, so `log` is once first and once last.
+        for (log_is, size_is, size_file) in [
+            ("overwritten", "overwritten", "count"),
+            ("overwritten", "overwritten", "meta"),
+            ("appended", "overwritten", "meta"),
+            ("overwritten", "appended", "count"),
+            ("appended", "appended", "meta"),
+        ] {
+            let buggy = text
+                .replace("LOG_IS = \"overwritten\"", &format!("LOG_IS = {log_is:?}"))
+                .replace("SIZE_IS = \"overwritten\"", &format!("SIZE_IS = {size_is:?}"))
+                .replace("meta", size_file);
+            let correct = buggy.replace("BUG = \"1\"", "BUG = \"0\"");
+            for (text, code) in [(buggy, 1), (correct, 0)] {
+                let file = scratch.write("store.toml", format!("here = {FOLDER:?}\n{text}"));
+                let out = scratch.at(&format!("{log_is}-{size_is}-{size_file}-{code}"));
+                let options = ["--faults", "power-loss", "--step", "write", "--out", &out];
+                aftermath(&[&["sweep", &file], &options[..]].concat()).exits(code);
             }
         }
     }

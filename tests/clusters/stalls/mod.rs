@@ -180,28 +180,28 @@ mod wide {
         // through.
         let acknowledged = correct.record.history.as_ref().unwrap().ok;
         assert!(acknowledged > 350, "{acknowledged}");
+    }
 
-        #[test]
-        #[ignore = "wide"]
-        fn stalls_and_delays_hit_only_their_own_call_and_change_nothing_before_it() {
-            let stalls = run("ticks", "stalls");
-            assert_eq!(stalls.stalls_ms(FIRST_TCP), [50]);
-            assert_eq!(stalls.stalls_ms(SECOND_TCP), [3]);
-            assert_eq!(stalls.stalls_ms(UDP), [0; 0]);
+    #[test]
+    #[ignore = "wide"]
+    fn stalls_and_delays_hit_only_their_own_call_and_change_nothing_before_it() {
+        let stalls = run("ticks", "stalls");
+        assert_eq!(stalls.stalls_ms(FIRST_TCP), [50]);
+        assert_eq!(stalls.stalls_ms(SECOND_TCP), [3]);
+        assert_eq!(stalls.stalls_ms(UDP), [0; 0]);
 
-            let delays = run("ticks", "delays");
-            assert_delays(&delays.delays_us(FIRST_TCP), &[35, 25, 15, 5]);
-            assert_delays(&delays.delays_us(SECOND_TCP), &[]);
-            assert_delays(&delays.delays_us(UDP), &[25]);
-            assert!(!delays.ticks(UDP).is_sorted_by_key(|tick| tick.sent_us));
-            assert_eq!(delays.stalls_ms(SECOND_TCP), [0; 0]);
-            assert_eq!(delays.effects(), ["sender1 had a message to receiver1 delayed"; 2]);
+        let delays = run("ticks", "delays");
+        assert_delays(&delays.delays_us(FIRST_TCP), &[35, 25, 15, 5]);
+        assert_delays(&delays.delays_us(SECOND_TCP), &[]);
+        assert_delays(&delays.delays_us(UDP), &[25]);
+        assert!(!delays.ticks(UDP).is_sorted_by_key(|tick| tick.sent_us));
+        assert_eq!(delays.stalls_ms(SECOND_TCP), [0; 0]);
+        assert_eq!(delays.effects(), ["sender1 had a message to receiver1 delayed"; 2]);
 
-            // The faults of both runs start in the tenth round of the load.
-            let is_in_load = |line: &&str| !line.trim_start().starts_with('-');
-            let [one, other] = [&stalls, &delays].map(|run| run.log.lines().filter(is_in_load));
-            let equal_lines = one.zip(other).take_while(|(one, other)| one == other).count();
-            assert!(equal_lines >= 9 * 3, "{equal_lines}");
-        }
+        // The faults of both runs start in the tenth round of the load.
+        let is_in_load = |line: &&str| !line.trim_start().starts_with('-');
+        let [one, other] = [&stalls, &delays].map(|run| run.log.lines().filter(is_in_load));
+        let equal_lines = one.zip(other).take_while(|(one, other)| one == other).count();
+        assert!(equal_lines >= 9 * 3, "{equal_lines}");
     }
 }

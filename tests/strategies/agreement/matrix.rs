@@ -239,35 +239,35 @@ mod wide {
     #[ignore = "wide"]
     fn the_worlds_agree_with_a_tick_of_5_ms_and_slow_links() {
         every_fault_on("a tick of 5 ms, slow links", seeds(10));
+    }
 
-        /// Runs on turmoil are the same to the nanosecond, so the closed formulas hold there too. These are
-        /// the basic cases of the golden scenario, on a shorter stream.
-        #[test]
-        #[ignore = "wide"]
-        fn the_worlds_agree_on_golden_cases_at_five_phases() {
-            let golden = load("scenarios/golden.toml");
-            let base = golden.cases.iter().filter(|case| {
-                let config = &case.config;
-                config.faults.len() == 1 && config.service_ns.values().any(|ns| ns % 1_000 != 0)
-            });
-            let mut rows = 0;
-            for case in base {
-                let mut case = case.clone();
-                let InputConfig::Generated { tuples, .. } = &mut case.config.input else {
-                    panic!("golden rows are generated");
-                };
-                *tuples = 3_000;
-                let start = Time(1_000_000_000);
-                let span = Time(1_000_000_000);
-                case.config.faults[0].at = FaultAt::Strata { strata: 5, start, span };
-                assert_eq!(strata(&case.config.faults), Some(5));
-                for stratum in 0..5 {
-                    let told = agreed(&plan(&case.config, 0, stratum)).err();
-                    assert_eq!(told, None, "{}, stratum {stratum}", case.name);
-                }
-                rows += 1;
+    /// Runs on turmoil are the same to the nanosecond, so the closed formulas hold there too. These are
+    /// the basic cases of the golden scenario, on a shorter stream.
+    #[test]
+    #[ignore = "wide"]
+    fn the_worlds_agree_on_golden_cases_at_five_phases() {
+        let golden = load("scenarios/golden.toml");
+        let base = golden.cases.iter().filter(|case| {
+            let config = &case.config;
+            config.faults.len() == 1 && config.service_ns.values().any(|ns| ns % 1_000 != 0)
+        });
+        let mut rows = 0;
+        for case in base {
+            let mut case = case.clone();
+            let InputConfig::Generated { tuples, .. } = &mut case.config.input else {
+                panic!("golden rows are generated");
+            };
+            *tuples = 3_000;
+            let start = Time(1_000_000_000);
+            let span = Time(1_000_000_000);
+            case.config.faults[0].at = FaultAt::Strata { strata: 5, start, span };
+            assert_eq!(strata(&case.config.faults), Some(5));
+            for stratum in 0..5 {
+                let told = agreed(&plan(&case.config, 0, stratum)).err();
+                assert_eq!(told, None, "{}, stratum {stratum}", case.name);
             }
-            assert!(rows >= 5, "{rows} rows");
+            rows += 1;
         }
+        assert!(rows >= 5, "{rows} rows");
     }
 }
