@@ -91,6 +91,7 @@ impl RealRuns {
     }
 
     /// Replaces the record of a run that has been written.
+    #[cfg(feature = "applications")]
     pub(super) fn rewrite_record(&self, subject: &RecordedSubject, record: &Record) {
         let id = RunId { seed: record.run.seed, stratum: record.run.stratum };
         self.add_file(subject, id, RECORD_FILE, &jsonl(slice::from_ref(record)));
