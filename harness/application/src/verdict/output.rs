@@ -8,7 +8,7 @@ use crate::measure::timing::{OutputTimes, OutputTiming, as_lower_bound};
 use crate::plan::references::final_rows;
 use crate::rows::differences::RowDifferences;
 use crate::rows::wording;
-use aftermath_core::application::cells::BESIDE;
+use aftermath_core::application::cells::{BESIDE, TORN};
 use aftermath_core::application::{self, Row, View};
 use aftermath_judge::history::longest;
 use aftermath_record::application::Output;
@@ -90,6 +90,11 @@ pub fn judge(
         Ok(compared) => compared,
         Err(why) => return OutputVerdict { doubt: Some(why), ..judged },
     };
+    // Neither another order of the inputs nor the passing of time excuses a torn file.
+    if differences.unexpected.is_empty() {
+        let torn = final_rows(run, number).iter().filter(|row| row.contains_key(TORN));
+        differences.unexpected.extend(torn.cloned());
+    }
     let mut counts = differences.counts();
     if is_pending {
         counts = Counts {

@@ -4,6 +4,7 @@
 use super::cases::*;
 use super::model::{Applied, MS, Model, Rows, World, harm, output, row};
 use aftermath_application::plan::ReferenceVariation;
+use aftermath_core::application::cells::TORN;
 use aftermath_core::application::{Change, Row, counted};
 use aftermath_core::workload::Recorded;
 use aftermath_record::record::{Status, Time};
@@ -122,6 +123,18 @@ fn a_running_total_or_a_repeated_number_is_no_row_number() {
         run.application.outputs[0].rows[3] = row([("invoice", 3), ("n", 4)]);
     });
     assert_broken(&issued_twice, [0, 0, 1, 0]);
+}
+
+#[test]
+fn a_torn_file_breaks_an_output_whose_rows_depend_on_the_order() {
+    let totals = |world: &World| {
+        let counted = (1..).zip(world.applied);
+        counted.map(|(count, input)| row([("n", input.n), ("total", 5 * count)])).collect()
+    };
+    let torn = Model::new("", totals).judge_changed(&ALL, |run| {
+        run.application.outputs[0].rows.push(row([(TORN, 1)]));
+    });
+    assert_broken(&torn, [0, 0, 0, 1]);
 }
 
 #[test]
