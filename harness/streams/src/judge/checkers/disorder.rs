@@ -20,9 +20,17 @@ use aftermath_systems::protocol::{Payload, SemanticId};
 use std::collections::BTreeMap;
 use tracing::subscriber::{NoSubscriber, with_default};
 
-pub fn check(case: &Comparison, without: Option<Excuse>) -> (Vec<Finding>, Vec<Witness>) {
+const NO_CONTROL: &str = "the run with only the disorder of the inputs did not come to its end; \
+    remove the other faults to see why";
+
+/// # Errors
+/// Why the run cannot be compared, and so cannot hold.
+pub fn check(
+    case: &Comparison,
+    without: Option<Excuse>,
+) -> Result<(Vec<Finding>, Vec<Witness>), &'static str> {
     let (mut findings, mut all_witnesses) = (Vec::new(), Vec::new());
-    for (checker, noun, witnesses) in forbidden_differences(case, without) {
+    for (checker, noun, witnesses) in forbidden_differences(case, without)? {
         let Some(first) = witnesses.first() else { continue };
         let text = format!(
             "the disorder of the inputs does not explain {}, starting with {}",
@@ -32,22 +40,29 @@ pub fn check(case: &Comparison, without: Option<Excuse>) -> (Vec<Finding>, Vec<W
         findings.push(Finding::of_claim(checker, text));
         all_witnesses.extend(witnesses.into_iter().take(WITNESSES_MAX));
     }
-    (findings, all_witnesses)
+    Ok((findings, all_witnesses))
 }
 
-/// For each property that the strategies claim: its checker, a noun for a violation, and all of these.
+/// The checker of a property, a noun for its violation, and all of these.
+type Difference = (Checker, &'static str, Vec<Witness>);
+
+/// The differences in each property that the strategies claim.
 fn forbidden_differences(
     case: &Comparison,
     without: Option<Excuse>,
-) -> Vec<(Checker, &'static str, Vec<Witness>)> {
-    let Some(plan) = &case.run.plan.only_disorder else { return Vec::new() };
+) -> Result<Vec<Difference>, &'static str> {
+    let Some(plan) = &case.run.plan.only_disorder else { return Ok(Vec::new()) };
     let Claimed::Guarantee(claim) = claims::claim_behind_intake(case, without) else {
-        return Vec::new();
+        return Ok(Vec::new());
     };
+    // Other checkers deal with a run that has not come to its end.
+    if case.run.ended != Ended::Drained {
+        return Ok(Vec::new());
+    }
     // `replay` prints the debug messages of the run itself, and not those of this one.
     let control = with_default(NoSubscriber::new(), || run(plan, false));
-    if [case.run, &control].iter().any(|run| run.ended != Ended::Drained) {
-        return Vec::new();
+    if control.ended != Ended::Drained {
+        return Err(NO_CONTROL);
     }
     let mut differences = Vec::new();
     if !claim.gap {
@@ -65,7 +80,7 @@ fn forbidden_differences(
         let states = state::leaders_that_differ(case.run, &control);
         differences.push((Checker::State, "final state", states));
     }
-    differences
+    Ok(differences)
 }
 
 fn writes(run: &RunLog) -> impl Iterator<Item = &Delivery> {

@@ -251,7 +251,10 @@ pub fn judge_without(whole: &Comparison, excuse: Option<Excuse>) -> RunVerdict {
     };
     // A further finding would only repeat the ones so far, at the cost of a further run.
     if broken.is_empty() && unexplained.is_empty() {
-        (unexplained, examples) = disorder::check(whole, excuse);
+        match disorder::check(whole, excuse) {
+            Ok(found) => (unexplained, examples) = found,
+            Err(why) => evidence.undecided.push(why.to_string()),
+        }
     }
     let forbids_loss = matches!(&claimed, Claimed::Guarantee(claim) if !claim.gap);
     if has_excused_values && claims::miscounted::needs_account(&excuses, forbids_loss) {
