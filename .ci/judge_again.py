@@ -12,6 +12,7 @@ import resource
 import shutil
 import subprocess
 import sys
+import tempfile
 from collections.abc import Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass
@@ -29,6 +30,8 @@ class SavedCommand:
     variables: dict[str, str]
     files: list[str]
     exit_code: int
+    # The commit whose judge has made the records. It is empty for a working tree.
+    commit: str = ""
 
 
 @dataclass
@@ -42,11 +45,13 @@ class Repetition:
 @contextmanager
 def restored(command: SavedCommand) -> Iterator[None]:
     """Puts the files of a command back for a while, if a test has deleted their folder."""
-    folders = sorted({Path(command.directory)} | {Path(file).parent for file in command.files})
-    missing = [folder for folder in folders if not folder.exists()]
+    folders = {Path(command.directory)} | {Path(file).parent for file in command.files}
+    levels = {level for folder in folders for level in (folder, *folder.parents)}
+    missing: list[Path] = []
     try:
-        for folder in missing:
-            folder.mkdir(parents=True, exist_ok=True)
+        for folder in sorted(level for level in levels if not level.exists()):
+            folder.mkdir()
+            missing.append(folder)
         for number, file in enumerate(command.files):
             if Path(file).parent in missing:
                 shutil.copyfile(command.folder / "files" / str(number), file)
@@ -59,12 +64,15 @@ def restored(command: SavedCommand) -> Iterator[None]:
 
 
 def repeat(program: Path, command: SavedCommand, results: Path) -> Repetition:
-    out = results / "last"
+    with tempfile.TemporaryDirectory(dir=results) as folder:
+        return repeat_into(Path(folder) / "out", program, command, results / "output.txt")
+
+
+def repeat_into(out: Path, program: Path, command: SavedCommand, log: Path) -> Repetition:
     counts = command.folder / "counts.json"
-    shutil.rmtree(out, ignore_errors=True)
     counts.unlink(missing_ok=True)
     variables = os.environ | command.variables | {"AFTERMATH_ANSWER_FROM": str(command.folder)}
-    with restored(command), (results / "output.txt").open("a") as output:
+    with restored(command), log.open("a") as output:
         done = subprocess.run(
             [program, *command.arguments, "--out", out],
             cwd=command.directory,
@@ -84,11 +92,17 @@ def repeat(program: Path, command: SavedCommand, results: Path) -> Repetition:
     return Repetition(done.returncode, records, **json.loads(counts.read_text()))
 
 
+def is_ancestor(commit: str, other: str) -> bool:
+    question = ["git", "merge-base", "--is-ancestor", commit, other]
+    return subprocess.run(question, capture_output=True, check=False).returncode == 0
+
+
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("program", type=Path)
     parser.add_argument("saved", type=Path, help="the folder of the saved commands")
     parser.add_argument("results", type=Path, help="gets before.jsonl and after.jsonl")
+    parser.add_argument("--before", help="the commit that the records must not be newer than")
     options = parser.parse_args()
     descriptions = sorted(options.saved.resolve().rglob("command.json"))
     if not descriptions:
@@ -97,7 +111,7 @@ def main() -> None:
     results.mkdir(parents=True, exist_ok=True)
     (results / "output.txt").write_text("")
 
-    saved = unsaved = other_codes = 0
+    saved = unsaved = problems = 0
     with (results / "before.jsonl").open("w") as before, (results / "after.jsonl").open("w") as after:
         for file in descriptions:
             command = SavedCommand(file.parent, **json.loads(file.read_text()))
@@ -108,8 +122,15 @@ def main() -> None:
             unsaved += again.unsaved
             name = " ".join(command.arguments)
             if again.exit_code != command.exit_code:
-                other_codes += 1
+                problems += 1
                 print(f"{name}: exit code {command.exit_code} -> {again.exit_code}", flush=True)
+            if options.before and not is_ancestor(command.commit, options.before):
+                problems += 1
+                saver = command.commit or "a working tree"
+                print(f"{name}: saved by {saver}, so it was not compared with {options.before}")
+            if not again.saved:
+                problems += 1
+                print(f"{name}: no request was answered from the saved runs", flush=True)
             if again.unsaved:
                 print(f"{name}: {again.unsaved} requests were not saved, and ran for real", flush=True)
     usage = resource.getrusage(resource.RUSAGE_CHILDREN)
@@ -117,7 +138,7 @@ def main() -> None:
         f"{len(descriptions)} saved commands: {saved} requests answered, {unsaved} not saved, "
         f"in {usage.ru_utime + usage.ru_stime:.0f} CPU s"
     )
-    sys.exit(1 if unsaved or other_codes else 0)
+    sys.exit(1 if unsaved or problems else 0)
 
 
 if __name__ == "__main__":

@@ -1,6 +1,6 @@
 //! Compares two files of records run by run. Prints each verdict that differs, and then each field
-//! that does, how often, and an example. Ends with code 1 if anything differs. `.ci/compare` uses it
-//! for two builds.
+//! that does, how often, and an example. Ends with code 1 if anything differs, or if there is no
+//! run. `.ci/compare` uses it for two builds.
 
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
@@ -40,7 +40,11 @@ fn main() -> Result<ExitCode, Box<dyn Error>> {
     for (field, (runs, example)) in &differences {
         println!("  {field}: in {runs} runs, first {example}");
     }
-    Ok(if differences.is_empty() { ExitCode::SUCCESS } else { ExitCode::FAILURE })
+    Ok(if differences.is_empty() && !names.is_empty() {
+        ExitCode::SUCCESS
+    } else {
+        ExitCode::FAILURE
+    })
 }
 
 /// The records of a file by run. Runs of one name are numbered.

@@ -100,6 +100,7 @@ impl SavedCommand {
             "variables": BTreeMap::from_iter(variables),
             "files": Vec::from_iter(self.files.keys()),
             "exit_code": code,
+            "commit": env::var("AFTERMATH_SAVED_BY").unwrap_or_default(),
         });
         fs::write(self.unfinished.join("command.json"), description.to_string())?;
         if self.finished.exists() {

@@ -11,6 +11,7 @@
 //! | `AFTERMATH_ANSWER_FROM=FOLDER` | requests are answered from that folder, or else run for real |
 //!
 //! `.ci/judge_again.py` repeats the saved commands with the second variable, and compares the records.
+//! `AFTERMATH_SAVED_BY` names the commit whose judge has made those.
 //! The files are valid only while requests keep their fields, so they are no stored format.
 
 mod answers;
