@@ -4,6 +4,7 @@
 //! configurations. [`plan`] adds a seed and decides everything beforehand, faults included.
 //! `dataflow` runs the plan of a strategy, and a backend that of a service or engine. [`judge`]
 //! compares the result with the *reference run*, the same plan without faults, and writes a record.
+//! Those two re-export [`aftermath_judge`]. Applications have their own, in `aftermath_application`.
 //!
 //! A [`subject`] hides which kind of case goes through this chain. [`explore`] runs subjects for
 //! many seeds, `sweep` puts a fault at every step of one run, and [`shrink`] makes a broken run smaller.

@@ -2,7 +2,8 @@
 //!
 //! [`record`] gathers two things: the violations in the outputs, and the evidence that the run could
 //! have shown one. [`Findings::decide`] turns them into the status, as it does for every kind of run.
-//! A violation breaks the run. Without one, the run holds only if no evidence is missing.
+//! A violation breaks the run. Without one, the run holds only if a fault had an effect and no
+//! evidence is missing.
 //!
 //! | question | file |
 //! |---|---|

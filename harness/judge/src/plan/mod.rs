@@ -6,7 +6,7 @@
 //! |---|---|
 //! | `workload`, `nexmark` | the inputs and their instants |
 //! | `instants`, `swarm` | the faults: written in the scenario, or drawn as a whole from the seed |
-//! | `service` | a run of a service or a cluster |
+//! | `service` | a run of a service or a cluster, and the faults of an application |
 
 pub mod instants;
 #[cfg(feature = "nexmark")]

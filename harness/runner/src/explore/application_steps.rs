@@ -1,7 +1,8 @@
 //! Steps a fault of an application through its checkpoints, to find its longest recovery.
 //!
-//! A run without faults lists the calls of the programs. `instants` chooses from them, and each step is
-//! an ordinary run with the fault at one instant. `growth` then tells whether the input was long enough.
+//! A run without faults lists the calls of the programs. [`instants`] chooses from them, and each step
+//! is an ordinary run with the fault at one instant. [`growth`] then tells whether the input was long
+//! enough. Both are in the crate of applications.
 
 use super::real_runs::RealRuns;
 use crate::explore::interrupt::INTERRUPTED;

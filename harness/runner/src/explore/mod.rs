@@ -1,5 +1,8 @@
 //! Many runs of subjects: a [`campaign`] of every case and seed, or a [`fault_search`] for a
 //! schedule that breaks a service.
+//!
+//! Faults are also chosen by [`cluster_search`] for a cluster, by [`crash_points`] for the sweep of a
+//! service, by `application_steps` for a stepped fault, and by [`harder_faults`] for `pick`.
 
 #[cfg(feature = "applications")]
 pub mod application_steps;

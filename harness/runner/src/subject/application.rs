@@ -18,14 +18,14 @@ use std::sync::Arc;
 
 /// A case that has inputs and outputs.
 #[derive(Clone, Copy)]
-pub struct ApplicationSubject<'a> {
+pub struct ApplicationKind<'a> {
     scenario: &'a Scenario,
     case: &'a ServiceCase,
     spec: &'a ClusterSpec,
     application: &'a Application,
 }
 
-impl RecordedKind for ApplicationSubject<'_> {
+impl RecordedKind for ApplicationKind<'_> {
     fn plan(&self, seed: Seed, stratum: u32) -> WorkloadPlan {
         application_run(&self.case.config, seed, stratum).expect("`of` has checked the kind")
     }
@@ -48,7 +48,7 @@ impl RecordedKind for ApplicationSubject<'_> {
         id: RunId,
         folder: Option<String>,
     ) -> (Record, Result<Recorded, RunError>) {
-        let ApplicationSubject { scenario, case, .. } = *self;
+        let ApplicationKind { scenario, case, .. } = *self;
         let (plan, expectation) = &self.expectation(plan);
         let spec = &*self.spec.for_plan(plan.application.as_ref());
         let application = self.with_outputs_of(spec);
@@ -72,11 +72,11 @@ impl RecordedKind for ApplicationSubject<'_> {
     }
 }
 
-impl<'a> ApplicationSubject<'a> {
+impl<'a> ApplicationKind<'a> {
     /// `None` if the case is no application.
-    pub fn of(scenario: &'a Scenario, case: &'a ServiceCase) -> Option<ApplicationSubject<'a>> {
+    pub fn of(scenario: &'a Scenario, case: &'a ServiceCase) -> Option<ApplicationKind<'a>> {
         let spec = case.config.cluster()?;
-        Some(ApplicationSubject { scenario, case, spec, application: spec.application.as_ref()? })
+        Some(ApplicationKind { scenario, case, spec, application: spec.application.as_ref()? })
     }
 
     /// The application as the cluster of one plan has it, which may be with discovered outputs.

@@ -1,4 +1,4 @@
-//! The [`Subject`] of a case: all that campaigns, sweeps, searches, shrinking and reports need of it.
+//! The [`Subject`] of a case: what the loop over seeds, searches and reports need of it.
 //!
 //! | subject | judged by | file |
 //! |---|---|---|
@@ -9,6 +9,8 @@
 //! | a recovery strategy with a stepped fault | a reference run for each step | `dataflow/stepping/` |
 //!
 //! `explore/choice.rs` chooses the subject of any case, and [`of_service`] among the first three.
+//! Workloads and applications share one subject, which the sweep of real programs uses directly. What
+//! differs between the two is behind the trait in `kind.rs`.
 
 pub mod activity;
 #[cfg(feature = "applications")]

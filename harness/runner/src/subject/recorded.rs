@@ -2,12 +2,12 @@
 //! workload, or an application. What differs between those is behind [`RecordedKind`].
 
 #[cfg(feature = "applications")]
-use super::application::ApplicationSubject;
+use super::application::ApplicationKind;
 use super::cause;
 use super::kind::RecordedKind;
 use super::masking::mask_record;
 use super::preflight::{located, require_faults};
-use super::workload::WorkloadSubject;
+use super::workload::WorkloadKind;
 use super::{Cleared, JudgedRun, Size, Subject};
 use crate::judge::record::RunId;
 use crate::judge::signature::Signature;
@@ -45,9 +45,9 @@ pub struct RecordedSubject<'a> {
 
 #[derive(Clone, Copy)]
 enum AnyKind<'a> {
-    Workload(WorkloadSubject<'a>),
+    Workload(WorkloadKind<'a>),
     #[cfg(feature = "applications")]
-    Application(ApplicationSubject<'a>),
+    Application(ApplicationKind<'a>),
 }
 
 /// A judged run, with everything that the backend observed.
@@ -95,13 +95,11 @@ impl<'a> RecordedSubject<'a> {
     pub fn of(scenario: &'a Scenario, case: &'a ServiceCase) -> Option<RecordedSubject<'a>> {
         let kind = match case.config.kind {
             #[cfg(feature = "applications")]
-            Kind::Application { .. } => {
-                AnyKind::Application(ApplicationSubject::of(scenario, case)?)
-            }
+            Kind::Application { .. } => AnyKind::Application(ApplicationKind::of(scenario, case)?),
             #[cfg(not(feature = "applications"))]
             Kind::Application { .. } => panic!("applications need the feature `applications`"),
             Kind::Service { .. } | Kind::Engine(_) | Kind::Cluster { .. } => {
-                AnyKind::Workload(WorkloadSubject::of(scenario, case)?)
+                AnyKind::Workload(WorkloadKind::of(scenario, case)?)
             }
         };
         Some(RecordedSubject {
@@ -151,9 +149,9 @@ impl<'a> RecordedSubject<'a> {
 
     fn kind(&self) -> &dyn RecordedKind {
         match &self.kind {
-            AnyKind::Workload(subject) => subject,
+            AnyKind::Workload(kind) => kind,
             #[cfg(feature = "applications")]
-            AnyKind::Application(subject) => subject,
+            AnyKind::Application(kind) => kind,
         }
     }
 

@@ -17,13 +17,13 @@ use aftermath_systems::protocol::Nanos;
 
 /// A case that has a workload.
 #[derive(Clone, Copy)]
-pub struct WorkloadSubject<'a> {
+pub struct WorkloadKind<'a> {
     scenario: &'a Scenario,
     case: &'a ServiceCase,
     workload: &'a Workload,
 }
 
-impl RecordedKind for WorkloadSubject<'_> {
+impl RecordedKind for WorkloadKind<'_> {
     fn plan(&self, seed: Seed, stratum: u32) -> WorkloadPlan {
         workload_run(&self.case.config, self.workload, seed, stratum)
     }
@@ -34,7 +34,7 @@ impl RecordedKind for WorkloadSubject<'_> {
         id: RunId,
         folder: Option<String>,
     ) -> (Record, Result<Recorded, RunError>) {
-        let WorkloadSubject { scenario, case, .. } = *self;
+        let WorkloadKind { scenario, case, .. } = *self;
         let hosts = &*case.config.service.hosts;
         let mut result = hosts.record(plan);
         if let Ok(recorded) = &mut result {
@@ -48,10 +48,10 @@ impl RecordedKind for WorkloadSubject<'_> {
     }
 }
 
-impl<'a> WorkloadSubject<'a> {
+impl<'a> WorkloadKind<'a> {
     /// Returns `None` if the case has no workload.
-    pub fn of(scenario: &'a Scenario, case: &'a ServiceCase) -> Option<WorkloadSubject<'a>> {
-        Some(WorkloadSubject { scenario, case, workload: case.config.workload()? })
+    pub fn of(scenario: &'a Scenario, case: &'a ServiceCase) -> Option<WorkloadKind<'a>> {
+        Some(WorkloadKind { scenario, case, workload: case.config.workload()? })
     }
 
     /// A swarm may aim at the leader while its other faults leave none. Nobody has asked for such a

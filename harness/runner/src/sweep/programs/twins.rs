@@ -1,4 +1,4 @@
-//! Makes one trial of those that would leave the same state.
+//! Keeps one of the faults that would leave the same state.
 //!
 //! - A crash after a sync leaves what one after the write before it leaves, because the operating
 //!   system keeps running.
