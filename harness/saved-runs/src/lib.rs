@@ -1,7 +1,7 @@
 //! Saves what the real runs of a command observed, so that a changed judge can be tried on them
 //! without starting a process.
 //!
-//! All runs pass through [`Hosts`](aftermath_core::hosts::Hosts), as a request and its answer. This
+//! All runs pass through [`Hosts`], as a request and its answer. This
 //! crate stands between the judge and the backend of clusters and applications. Only the program of
 //! our own checks contains it, and two environment variables turn it on:
 //!

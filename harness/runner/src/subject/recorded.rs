@@ -1,5 +1,5 @@
 //! A case whose runs are recorded with their history and their logs: a service or a cluster under a
-//! workload, or an application. What differs between those is behind [`RecordedKind`].
+//! workload, or an application. What differs between those is behind the trait in `kind.rs`.
 
 #[cfg(feature = "applications")]
 use super::application::ApplicationKind;
