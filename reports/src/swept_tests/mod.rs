@@ -217,7 +217,9 @@ fn second_faults_that_could_not_be_tried_are_inconclusive_in_every_format() {
     let mut missed = held.clone();
     history(&mut missed[1]).steps.misses_recovery = true;
     let mut without_pairs = held;
-    history(&mut without_pairs[0]).steps.sweep.as_mut().unwrap().lacks_pairs = true;
+    history(&mut without_pairs[0]).steps.sweep.as_mut().unwrap().has_second_faults = true;
+    // Another shard may have pairs. Only the merged shards show that none has.
+    assert_eq!(outcome(&without_pairs[..3]), SweepOutcome::HeldSoFar);
     for (records, expected, why) in [
         (missed, SweepOutcome::Inconclusive, "in 1 run, no second fault could try the end"),
         (without_pairs, SweepOutcome::Untested, "no run had a second fault"),

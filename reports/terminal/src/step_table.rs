@@ -234,7 +234,7 @@ pub fn doubt(table: &StepTable) -> Option<String> {
     } else if table.missed_recoveries > 0 {
         let runs = plural(table.missed_recoveries, "run");
         Some(format!("in {runs}, no second fault could try the end of the recovery"))
-    } else if table.lacks_pairs {
+    } else if table.lacks_pairs() {
         Some("no run had a second fault".to_owned())
     } else {
         None

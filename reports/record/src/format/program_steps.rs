@@ -140,9 +140,9 @@ pub struct SweepPlan {
     /// The number of planned places that get no run, because another run stands for them.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub shared: u64,
-    /// Whether the sweep had `--second`, and made no run with two faults.
+    /// Whether the sweep had `--second`.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub lacks_pairs: bool,
+    pub has_second_faults: bool,
 }
 
 /// One row of the table of steps.

@@ -49,8 +49,8 @@ pub struct StepTable<'a> {
     pub missing_pairs: u64,
     /// The number of runs whose recovery no second fault could try to its end.
     pub missed_recoveries: u64,
-    /// Whether second faults were asked for, and no run has one.
-    pub lacks_pairs: bool,
+    /// Whether second faults were asked for.
+    pub has_second_faults: bool,
     /// The number of planned places that get no run of their own.
     pub shared: u64,
     /// Whether the first run of a seed is missing, so that it is unknown what else is.
@@ -143,6 +143,12 @@ impl<'a> StepTable<'a> {
         self.lacks_plan || self.missing_runs() > 0 || self.untried_cells() > 0
     }
 
+    /// Whether second faults were asked for, and none has followed any of the planned runs. A part
+    /// of a sweep cannot tell, because the other parts may have some.
+    pub fn lacks_pairs(&self) -> bool {
+        self.has_second_faults && self.pairs.is_empty() && !self.is_incomplete()
+    }
+
     /// How the sweep of the case has ended. The terminal, the files and the exit code all come from
     /// this function. The first row that applies counts:
     ///
@@ -159,7 +165,7 @@ impl<'a> StepTable<'a> {
             SweepOutcome::Broken
         } else if has(Ending::Stuck) || has(Ending::Inconclusive) || self.missed_recoveries > 0 {
             SweepOutcome::Inconclusive
-        } else if (self.runs() == 0 && self.missing_runs() == 0) || self.lacks_pairs {
+        } else if (self.runs() == 0 && self.missing_runs() == 0) || self.lacks_pairs() {
             SweepOutcome::Untested
         } else if self.is_incomplete() {
             SweepOutcome::HeldSoFar

@@ -118,7 +118,7 @@ impl SweptRuns {
             pairs,
             missing_pairs: self.planned_pairs.saturating_sub(done_pairs),
             missed_recoveries: self.missed_recoveries,
-            lacks_pairs: plans.iter().any(|plan| plan.lacks_pairs),
+            has_second_faults: plans.iter().any(|plan| plan.has_second_faults),
             shared: plans.iter().map(|plan| plan.shared).fold(0, u64::saturating_add),
             lacks_plan: self.seeds.iter().any(|seed| !self.first_runs.contains_key(seed)),
             left_out: distinct(left_out),

@@ -191,14 +191,6 @@ impl Sweeper for ProgramSweeper<'_> {
             self.add(index, run)?;
         }
         self.pairs += swept.pairs;
-        // A shard cannot know whether the others have pairs.
-        let (_, shards) = self.request.shard();
-        if index + 1 == self.case_count() && shards == 1 && self.has_no_pair() {
-            let histories = self.records.iter_mut().filter_map(|record| record.history.as_mut());
-            for plan in histories.filter_map(|history| history.steps.sweep.as_mut()) {
-                plan.lacks_pairs = true;
-            }
-        }
         Ok(swept.is_complete)
     }
 

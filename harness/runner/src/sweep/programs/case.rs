@@ -128,7 +128,8 @@ impl<'a> CaseSweep<'a> {
             plan.trials.clear();
         }
         self.observe(&run, |observed| plan.finish(observed, scope));
-        if self.settings.second_kinds.is_empty() {
+        plan.table.has_second_faults = !self.settings.second_kinds.is_empty();
+        if !plan.table.has_second_faults {
             plan.table.not_tried.push("the steps of a restart: add --second".to_string());
         }
         if self.drops_faults {

@@ -227,7 +227,7 @@ fn program_steps() -> ProgramSteps {
             steps: vec![step],
             not_tried: vec![text()],
             shared: 1,
-            lacks_pairs: true,
+            has_second_faults: true,
         }),
         trial: vec![TriedStep { role: text(), step: text(), fault: text() }],
         stands_for: vec![TriedStep { role: text(), step: text(), fault: text() }],
