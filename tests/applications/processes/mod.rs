@@ -11,6 +11,7 @@
 //! | `flows` | inputs with a login and several requests, and those that append to a file |
 //! | `third_parties` | stand-ins with real names, over TLS and for mail |
 //! | `polls` | outputs that change by a timer or with the date |
+//! | `packed` | outputs in gzip files, whole and torn |
 //! | `unwatched` | outputs that miss data, and discovered ones |
 //! | `recipe` | the cache of a recipe's data |
 //! | `images/` | nodes and servers from container images, and their cache |
@@ -25,6 +26,7 @@ mod images;
 mod machine;
 mod mistakes;
 mod orders;
+mod packed;
 mod polls;
 mod production;
 mod project;
