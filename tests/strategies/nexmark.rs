@@ -1,13 +1,14 @@
 //! Four queries of NEXMark: the stream of a seed, the answers computed from it, and the effect of a
 //! lost machine on each.
 
-use crate::support::{campaign, case, judge_logs, load, plan, reference_of, run_one};
+use crate::support::effort::seed_range;
+use crate::support::{campaign, case, judge, judge_logs, load, plan, reference_of, run_one};
 use aftermath_record::record::{Record, Status};
 use aftermath_runner::dataflow::world::run::RunLog;
 use aftermath_scenario::config::{Case, Expect};
-use aftermath_systems::nexmark::Event;
+use aftermath_systems::nexmark::{Event, STATES};
 use aftermath_systems::operator::mix;
-use aftermath_systems::protocol::{Field, Payload};
+use aftermath_systems::protocol::{Field, Nanos, Payload, SECOND};
 use std::collections::BTreeMap;
 
 const PATH: &str = "scenarios/nexmark.toml";
@@ -76,6 +77,54 @@ fn only_amnesia_loses_answers_of_queries_without_a_clock() {
         assert_eq!(record.observed.memory_bounded, Some(!grows), "{label}");
     }
     assert!(lost.len() == 3 && lost.values().all(|lost| *lost > 0), "{lost:?}");
+}
+
+/// For each answer of q3: the times of the earlier and of the later of its two events, ns.
+fn spans_of_q3(case: &Case, seed: u64) -> Vec<(Nanos, Nanos)> {
+    let mut people = BTreeMap::new();
+    let mut auctions = Vec::new();
+    for input in &plan(&case.config, seed, 0).systems.workload.inputs {
+        match Event::read(&input.payload) {
+            Some(Event::Person { id, state, .. })
+                if ["or", "id", "ca"].contains(&STATES[state.0 as usize]) =>
+            {
+                people.insert(id, input.scheduled);
+            }
+            Some(Event::Auction { seller, category: 10, .. }) => {
+                auctions.push((seller, input.scheduled));
+            }
+            _ => {}
+        }
+    }
+    let span = |(seller, opened_ns): (u32, Nanos)| {
+        let registered_ns = *people.get(&seller)?;
+        Some((opened_ns.min(registered_ns), opened_ns.max(registered_ns)))
+    };
+    auctions.into_iter().filter_map(span).collect()
+}
+
+#[test]
+#[ignore = "gate"]
+fn amnesia_loses_the_answers_of_q3_whose_events_span_the_outage() {
+    let scenario = load(PATH);
+    let case = case(&scenario, Q3, "amnesia");
+    // An event takes less than this from the source to the join, and the standby less than 0.5 s
+    // to take over.
+    let travel_ns = SECOND / 20;
+    for seed in seed_range(4) {
+        let record = judge(&scenario, case, seed);
+        let crash_ns = record.faults[0].at_ns;
+        let spans = spans_of_q3(case, seed);
+        let spanning = |first_before_ns: Nanos, last_after_ns: Nanos| {
+            let is_around =
+                |span: &&(Nanos, Nanos)| span.0 < first_before_ns && span.1 > last_after_ns;
+            spans.iter().filter(is_around).count() as u64
+        };
+        let least = spanning(crash_ns - travel_ns, crash_ns);
+        let most = spanning(crash_ns + SECOND / 2, crash_ns - travel_ns);
+        let lost = record.counts.lost;
+        assert!((least..=most).contains(&lost), "seed {seed}: {lost} is not in {least}..={most}");
+    }
 }
 
 /// Adds up the counts of each bidder over all windows. Returns how many bids are counted too often,
