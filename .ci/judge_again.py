@@ -42,6 +42,15 @@ class Repetition:
     unsaved: int
 
 
+def edited_file(command: SavedCommand) -> str | None:
+    """A file of the command that has changed since, so that its runs are of another application."""
+    for number, file in enumerate(command.files):
+        saved = (command.folder / "files" / str(number)).read_bytes()
+        if Path(file).is_file() and Path(file).read_bytes() != saved:
+            return file
+    return None
+
+
 @contextmanager
 def restored(command: SavedCommand) -> Iterator[None]:
     """Puts the files of a command back for a while, if a test has deleted their folder."""
@@ -111,16 +120,20 @@ def main() -> None:
     results.mkdir(parents=True, exist_ok=True)
     (results / "output.txt").write_text("")
 
-    saved = unsaved = problems = 0
+    saved = unsaved = outdated = problems = 0
     with (results / "before.jsonl").open("w") as before, (results / "after.jsonl").open("w") as after:
         for file in descriptions:
             command = SavedCommand(file.parent, **json.loads(file.read_text()))
+            name = " ".join(command.arguments)
+            if edited := edited_file(command):
+                outdated += 1
+                print(f"{name}: not compared, because {edited} has changed", flush=True)
+                continue
             again = repeat(options.program.resolve(), command, results)
             before.write((command.folder / "records.jsonl").read_text())
             after.write(again.records)
             saved += again.saved
             unsaved += again.unsaved
-            name = " ".join(command.arguments)
             if again.exit_code != command.exit_code:
                 problems += 1
                 print(f"{name}: exit code {command.exit_code} -> {again.exit_code}", flush=True)
@@ -135,10 +148,10 @@ def main() -> None:
                 print(f"{name}: {again.unsaved} requests were not saved, and ran for real", flush=True)
     usage = resource.getrusage(resource.RUSAGE_CHILDREN)
     print(
-        f"{len(descriptions)} saved commands: {saved} requests answered, {unsaved} not saved, "
-        f"in {usage.ru_utime + usage.ru_stime:.0f} CPU s"
+        f"{len(descriptions) - outdated} of {len(descriptions)} saved commands: {saved} requests "
+        f"answered, {unsaved} not saved, in {usage.ru_utime + usage.ru_stime:.0f} CPU s"
     )
-    sys.exit(1 if unsaved or problems else 0)
+    sys.exit(1 if unsaved or problems or not saved else 0)
 
 
 if __name__ == "__main__":
