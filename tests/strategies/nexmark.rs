@@ -79,7 +79,8 @@ fn only_amnesia_loses_answers_of_queries_without_a_clock() {
     assert!(lost.len() == 3 && lost.values().all(|lost| *lost > 0), "{lost:?}");
 }
 
-/// For each answer of q3: the times of the earlier and of the later of its two events, ns.
+/// For each answer of q3: when the first of its two events comes, and when the join can answer, ns.
+/// The join orders its two streams, so the later event waits for the next one of the other stream.
 fn spans_of_q3(case: &Case, seed: u64) -> Vec<(Nanos, Nanos)> {
     let mut people = BTreeMap::new();
     let mut auctions = Vec::new();
@@ -96,9 +97,18 @@ fn spans_of_q3(case: &Case, seed: u64) -> Vec<(Nanos, Nanos)> {
             _ => {}
         }
     }
+    let registrations: Vec<Nanos> = people.values().copied().collect();
+    let openings: Vec<Nanos> = auctions.iter().map(|(_, opened_ns)| *opened_ns).collect();
+    let next_after = |times: &[Nanos], at_ns: Nanos| {
+        times.iter().copied().filter(|time| *time > at_ns).min().unwrap_or(Nanos::MAX)
+    };
     let span = |(seller, opened_ns): (u32, Nanos)| {
         let registered_ns = *people.get(&seller)?;
-        Some((opened_ns.min(registered_ns), opened_ns.max(registered_ns)))
+        Some(if registered_ns < opened_ns {
+            (registered_ns, next_after(&registrations, opened_ns))
+        } else {
+            (opened_ns, next_after(&openings, registered_ns))
+        })
     };
     auctions.into_iter().filter_map(span).collect()
 }
