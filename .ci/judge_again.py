@@ -43,7 +43,7 @@ class Repetition:
 
 
 def edited_file(command: SavedCommand) -> str | None:
-    """A file of the command that has changed since, so that its runs are of another application."""
+    """A file beside the scenario that has changed since the command was saved."""
     for number, file in enumerate(command.files):
         saved = (command.folder / "files" / str(number)).read_bytes()
         if Path(file).is_file() and Path(file).read_bytes() != saved:
@@ -120,15 +120,11 @@ def main() -> None:
     results.mkdir(parents=True, exist_ok=True)
     (results / "output.txt").write_text("")
 
-    saved = unsaved = outdated = problems = 0
+    saved = unsaved = problems = 0
     with (results / "before.jsonl").open("w") as before, (results / "after.jsonl").open("w") as after:
         for file in descriptions:
             command = SavedCommand(file.parent, **json.loads(file.read_text()))
             name = " ".join(command.arguments)
-            if edited := edited_file(command):
-                outdated += 1
-                print(f"{name}: not compared, because {edited} has changed", flush=True)
-                continue
             again = repeat(options.program.resolve(), command, results)
             before.write((command.folder / "records.jsonl").read_text())
             after.write(again.records)
@@ -146,12 +142,14 @@ def main() -> None:
                 print(f"{name}: no request was answered from the saved runs", flush=True)
             if again.unsaved:
                 print(f"{name}: {again.unsaved} requests were not saved, and ran for real", flush=True)
+                if edited := edited_file(command):
+                    print(f"  {edited} has changed. If that is the cause, delete {command.folder}")
     usage = resource.getrusage(resource.RUSAGE_CHILDREN)
     print(
-        f"{len(descriptions) - outdated} of {len(descriptions)} saved commands: {saved} requests "
-        f"answered, {unsaved} not saved, in {usage.ru_utime + usage.ru_stime:.0f} CPU s"
+        f"{len(descriptions)} saved commands: {saved} requests answered, {unsaved} not saved, "
+        f"in {usage.ru_utime + usage.ru_stime:.0f} CPU s"
     )
-    sys.exit(1 if unsaved or problems or not saved else 0)
+    sys.exit(1 if unsaved or problems else 0)
 
 
 if __name__ == "__main__":
