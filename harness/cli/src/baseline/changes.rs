@@ -200,6 +200,9 @@ fn of_row(name: &CaseName, before: &Row, now: &Row, tolerances: &[Tolerance]) ->
                 && is_new(Quantity::InputsMissing.name(), before);
             let machines = Machines::of((before, *old), (now, *new));
             let recovery = before.values.get(Quantity::NormalAgain.name()).map(|all| &all[*old]);
+            let cpu_per_input = [(before, *old), (now, *new)].map(|(row, at)| {
+                row.values.get(Quantity::CpuPerInput.name()).map_or(&Value::Nothing, |all| &all[at])
+            });
             let old = value(before, *old);
             let new = value(now, *new);
             if is_untimed(quantity) {
@@ -215,6 +218,10 @@ fn of_row(name: &CaseName, before: &Row, now: &Row, tolerances: &[Tolerance]) ->
             let effect = Effect::of(quantity, &old, &new, tolerances);
             let effect = if is_never || now.noise.is_one_poll(quantity, &old, &new) {
                 effect.min(Effect::Derived)
+            } else if effect > Effect::Tolerated
+                && now.noise.is_amplified(quantity, cpu_per_input, machines)
+            {
+                Effect::Saturated
             } else {
                 effect
             };

@@ -77,8 +77,12 @@ impl Digest<'_> {
                 .into(),
             FailOn::Budget => Vec::new(),
         };
+        let fails = |change: &&Change| self.fail_on.fails(change.effect);
         let counted = kinds.into_iter().filter_map(|(effects, words)| {
-            let count = self.cases().filter(|case| effects.contains(&worst(case.iter()))).count();
+            let count = self
+                .cases()
+                .filter(|case| effects.contains(&worst(case.iter().filter(fails))))
+                .count();
             (count > 0).then(|| format!("{} {words}", plural(count as u64, "case")))
         });
         counted.collect()

@@ -29,6 +29,7 @@ impl FailOn {
 
     pub fn fails(self, effect: Effect) -> bool {
         match self {
+            _ if effect == Effect::Saturated => false,
             FailOn::Change => effect > Effect::Tolerated,
             FailOn::Regression => effect > Effect::Better,
             FailOn::Budget => false,
@@ -45,6 +46,8 @@ pub enum Effect {
     /// A change of a quantity that follows from others, or of a time by one poll.
     Derived,
     Better,
+    /// A time of a saturated job, which noise alone may have changed. The check is inconclusive.
+    Saturated,
     /// There is no better direction, or a value is missing or only a bound.
     Unclear,
     Worse,
@@ -88,6 +91,7 @@ impl Effect {
         match self {
             Effect::Note | Effect::Derived => "changed",
             Effect::Tolerated => "within tolerance",
+            Effect::Saturated => "inconclusive",
             Effect::Better => "better",
             Effect::Unclear => "not comparable",
             Effect::Worse => "worse",

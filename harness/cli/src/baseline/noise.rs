@@ -4,6 +4,7 @@
 //! |---|---|---|
 //! | poll the outputs of an application | a time, by one poll | a change, but no regression |
 //! | charge computing | every time, cost and count of repeated rows | nothing, within the noise and the speed of the machine |
+//! | charge computing near the capacity of the job | a time, by any factor | inconclusive, if a time differs by more |
 //! | leave much work untimed | the CPU time of that work | compared only after another change |
 
 use super::Row;
@@ -18,11 +19,17 @@ use aftermath_scenario::config::AnyCase;
 /// A count of rows may also differ by this many, because a fault comes a little earlier or later.
 const ROWS: u64 = 2;
 
+/// From this utilisation on, a job counts as saturated, %. A backlog drains with the spare capacity,
+/// so here a tenth more CPU time makes that take two thirds longer.
+const SATURATED_PERCENT: u64 = 80;
+
 /// What is known of the runs that were just made. No baseline stores it.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct Noise {
     poll_ns: u64,
     is_charged: bool,
+    /// The CPU time that the cores of a node offer between two inputs, if computing is charged.
+    capacity_ns: Option<u64>,
     /// Whether the input ended before a stepped fault had met the longest recovery.
     pub is_cut_short: bool,
 }
@@ -33,6 +40,7 @@ impl Noise {
         Noise {
             poll_ns: application.map_or(0, Application::shortest_poll_ns),
             is_charged: records.iter().any(|record| record.is_charged()),
+            capacity_ns: capacity_ns(case),
             is_cut_short: records.iter().any(|record| record.conditions.input_too_short),
         }
     }
@@ -64,12 +72,40 @@ impl Noise {
         }
     }
 
+    /// Whether noise in the CPU time can change the time with this name by any factor. That is so if
+    /// the baseline's work saturates either machine, and the work itself has not changed.
+    pub(super) fn is_amplified(
+        self,
+        name: &str,
+        cpu_per_input: [&Value; 2],
+        machines: Machines,
+    ) -> bool {
+        let (Some(capacity_ns), Some(old_ns)) = (self.capacity_ns, exact(cpu_per_input[0])) else {
+            return false;
+        };
+        let on_slower_ns = machines.nearest(old_ns, u64::MAX);
+        quantity(name).is_some_and(is_polled)
+            && on_slower_ns >= capacity_ns / 100 * SATURATED_PERCENT
+            && self.hides(Quantity::CpuPerInput.name(), cpu_per_input, machines)
+    }
+
     /// Whether two times are no more than one poll apart.
     pub(super) fn is_one_poll(self, name: &str, old: &Value, new: &Value) -> bool {
         let (Some(old), Some(new)) = (exact(old), exact(new)) else { return false };
         // A poll itself takes a little time.
         quantity(name).is_some_and(is_polled) && old.abs_diff(new) <= self.poll_ns / 10 * 11
     }
+}
+
+/// `None` also if all inputs come at once: their times are then proportional to the CPU time.
+fn capacity_ns(case: AnyCase) -> Option<u64> {
+    let cores = u64::from(case.cluster()?.computing?.cores);
+    // A flow counts as one input.
+    let messages = case.application()?.load().iter();
+    let inputs = messages.filter(|it| it.flow.as_ref().is_none_or(|part| part.position == 0));
+    let due_ns: Vec<u64> = inputs.map(|input| input.due_ns).collect();
+    let span_ns = due_ns.iter().max()? - due_ns.iter().min()?;
+    (span_ns > 0).then(|| span_ns / (due_ns.len() as u64 - 1) * cores)
 }
 
 /// The speeds of the machines of a run and of its baseline, as the times of the same work.
@@ -130,7 +166,12 @@ mod tests {
     use super::*;
 
     const MS: u64 = 1_000_000;
-    const CHARGED: Noise = Noise { poll_ns: 50 * MS, is_charged: true, is_cut_short: false };
+    const CHARGED: Noise = Noise {
+        poll_ns: 50 * MS,
+        is_charged: true,
+        capacity_ns: Some(100 * MS),
+        is_cut_short: false,
+    };
     const ALIKE: Machines = Machines { old_ns: 100, new_ns: 100 };
 
     fn value(number: u64) -> Value {
@@ -149,6 +190,20 @@ mod tests {
         assert!(!hides("output.normal_again", 1_700 * MS, 1_200 * MS, slower));
         assert!(!hides("overhead.saved_bytes_per_input", 1_000, 1_400, slower));
         assert!(hides("duplicates", 20, 23, ALIKE) && !hides("duplicates", 0, 1, ALIKE));
+    }
+
+    #[test]
+    fn only_the_times_of_a_saturated_job_with_the_same_work_cannot_be_compared() {
+        let is_amplified = |name, old_ms, new_ms, machines| {
+            CHARGED.is_amplified(name, [&value(old_ms * MS), &value(new_ms * MS)], machines)
+        };
+        let slower = Machines { old_ns: 100, new_ns: 250 };
+        assert!(is_amplified("overhead.row_latency", 91, 104, ALIKE));
+        assert!(is_amplified("mean.output.normal_again", 37, 93, slower));
+        assert!(!is_amplified("output.normal_again", 37, 40, ALIKE));
+        assert!(!is_amplified("output.normal_again", 60, 95, ALIKE));
+        assert!(!is_amplified("output.normal_again", 91, 200, ALIKE));
+        assert!(!is_amplified("duplicates", 91, 104, ALIKE));
     }
 
     #[test]

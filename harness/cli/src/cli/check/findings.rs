@@ -11,6 +11,7 @@ use aftermath_record::summary::{BaselineChanges, BaselineCheck, Section};
 use aftermath_record::words::{failed_check, plural, run_name, status, untimed_work};
 use aftermath_runner::explore::campaign::Outcome;
 use aftermath_terminal::untimed::INPUT_TOO_SHORT;
+use std::collections::BTreeSet;
 
 pub struct Findings {
     /// Empty if the check passed and nothing has changed.
@@ -36,6 +37,7 @@ impl Findings {
         let mut failures = Vec::from_iter(findings.add_broken(outcome));
         failures.extend(findings.add_budgets(args, baseline, now));
         let mut advice = Vec::new();
+        let mut saturated = None;
         if args.fail_on == FailOn::Budget && !args.bless {
             failures.extend(findings.add_unbudgeted(baseline, now, asked));
         } else {
@@ -47,6 +49,9 @@ impl Findings {
             let digest = Digest { before, now, changes: &changes, fail_on };
             findings.add_changes(&digest, args);
             failures.extend(digest.failures());
+            if !args.bless {
+                saturated = findings.add_saturated(&changes);
+            }
             if digest.has_quantities() && !args.details && !args.bless {
                 advice.push("--details lists every change");
             }
@@ -54,7 +59,7 @@ impl Findings {
                 advice.push("--bless accepts the new values");
             }
         }
-        let inconclusive = findings.add_inconclusive(args, outcome);
+        let inconclusive = findings.add_inconclusive(args, outcome).or(saturated);
         findings.conclude(&failures, inconclusive, &advice);
         findings
     }
@@ -147,6 +152,20 @@ impl Findings {
             all: digest.lines(),
             failing: failing.map(Change::to_string).collect(),
         });
+    }
+
+    /// Adds the cases whose times cannot be compared. Returns their count in words.
+    fn add_saturated(&mut self, changes: &[Change]) -> Option<String> {
+        let saturated = changes.iter().filter(|change| change.effect == Effect::Saturated);
+        let cases: BTreeSet<&CaseName> = saturated.filter_map(|it| it.case.as_ref()).collect();
+        for case in &cases {
+            self.add_wrong(format!(
+                "{case}: inconclusive: the inputs keep the job's cores almost fully busy, so noise \
+                 in its CPU time can change its times by any factor; send the inputs more slowly, \
+                 or use a faster machine, and bless again"
+            ));
+        }
+        counted(cases.len(), "inconclusive")
     }
 
     /// Adds the inconclusive cases that no baseline makes up for: a demanded guarantee must be
