@@ -14,6 +14,7 @@ from bytewax.outputs import DynamicSink, StatelessSinkPartition
 
 LOG = Path(os.environ["RUN"], "orders.jsonl")
 POLL = timedelta(milliseconds=20)
+ROUNDS = int(os.environ.get("ROUNDS", "80000"))
 
 Order = dict[str, str]
 Row = tuple[str, int]
@@ -70,7 +71,7 @@ class Table(DynamicSink[tuple[str, Row]]):
 
 def add_score(total: int | None, order: Order) -> tuple[int, Row]:
     # The hash stands for a model, and takes about 25 ms of CPU time.
-    score = hashlib.pbkdf2_hmac("sha256", order["id"].encode(), b"score", 80_000)[0]
+    score = hashlib.pbkdf2_hmac("sha256", order["id"].encode(), b"score", ROUNDS)[0]
     total = (total or 0) + score
     return total, (order["id"], total)
 
