@@ -27,6 +27,8 @@ SUGGESTED = re.compile(
 )
 # Such a command may find a violation or lack evidence. It must be no mistake, and must run something.
 SUGGESTED_CODES = {0, 1, 3}
+# How many of these lines a sweep prints depends on the speed of the machine.
+PROGRESS = re.compile(r"^\[\d+:\d\d\] .* done\n", re.MULTILINE)
 EXIT_CODE = re.compile(r"#.*exit code (\d+)$")
 SHELL_LANGUAGES = {"sh", "bash", "shell", "console"}
 ANY = "…"
@@ -155,7 +157,7 @@ class Terminal:
         expected = int(stated[1]) if stated else 0
         if ran.returncode != expected:
             raise Mismatch(f"`{command.text}` exits with {ran.returncode}:\n{ran.stdout}")
-        if command.shown and not is_like(ran.stdout, command.shown):
+        if command.shown and not is_like(PROGRESS.sub("", ran.stdout), command.shown):
             raise Mismatch(f"`{command.text}` prints:\n{ran.stdout}")
         # A log has the lines of other programs, and JSON is for programs.
         if re.search(r"--log\b|--format json", command.text):

@@ -20,6 +20,7 @@ pub mod image;
 mod injection;
 pub mod log_lines;
 pub mod operator;
+pub mod oversight;
 pub mod points;
 mod registry;
 pub mod seed;

@@ -269,6 +269,7 @@ fn only_campaigns_and_sweeps_start_threads() {
             // It makes no run: it prints how many an exploration has made.
             "harness/sim/src/scenario/service/progress.rs",
             // These watch real processes.
+            "harness/cli/src/cli/sweep/watch.rs",
             "harness/interpose/src/trace/mod.rs",
             "harness/lockstep/src/watchdog.rs",
         ];

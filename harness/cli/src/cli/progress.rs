@@ -14,7 +14,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 /// Seconds between two lines.
-const EVERY_S: u64 = 10;
+pub const EVERY_S: u64 = 10;
 
 pub fn bar(runs: u64) -> ProgressBar {
     shown(ProgressBar::new(runs), "{wide_bar} {pos}/{len} runs, {per_sec}, {eta} left")
@@ -28,6 +28,11 @@ pub fn bar_at_most(runs: u64) -> ProgressBar {
 /// Counts runs whose total is not known.
 pub fn count() -> ProgressBar {
     shown(ProgressBar::new_spinner(), "{spinner} {pos} runs, {per_sec}")
+}
+
+/// Shows only its message.
+pub fn message() -> ProgressBar {
+    shown(ProgressBar::new_spinner(), "{wide_msg}")
 }
 
 /// Watches the reading of a file or folder. A read of less than a second shows nothing.

@@ -12,11 +12,15 @@ use std::io::{self, Read, Seek, SeekFrom, Write};
 use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
+use std::time::Duration;
 
 pub const PART: &str = "real-process";
 
 /// The end of a log in which its last line is sought.
 const LOG_END_BYTES: u64 = 64 << 10;
+
+/// The time between two looks at a process that may have to be killed.
+const POLL: Duration = Duration::from_millis(10);
 
 /// A process with all that it has started. It ends when it is dropped.
 pub struct Process {
@@ -67,6 +71,17 @@ impl Process {
             Ok(status) if status.success() => Ok(()),
             _ => Err(Error::Harness(self.end())),
         }
+    }
+
+    /// As [`Process::wait`], but kills it as soon as `is_unwanted` returns true.
+    pub fn wait_unless(mut self, is_unwanted: impl Fn() -> bool) -> Result<()> {
+        while let Ok(None) = self.child.try_wait() {
+            if is_unwanted() {
+                self.kill();
+            }
+            std::thread::sleep(POLL);
+        }
+        self.wait()
     }
 
     pub fn has_ended(&self) -> bool {

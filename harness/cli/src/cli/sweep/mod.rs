@@ -8,6 +8,7 @@
 mod programs;
 mod service;
 mod strategies;
+mod watch;
 
 use super::args::SweepArgs;
 use super::exit::Exit;

@@ -1,10 +1,10 @@
 //! The sweep of an application or a cluster: its options, its progress, and its table of steps.
 
+use super::watch::SweepWatch;
 use super::{Request, Session, Sweeper, down_ns, write_scenario};
 use crate::cli::exit::Exit;
 use crate::cli::folder::Folder;
 use crate::cli::output::{UsageError, check_real_runs, complain, screen, wrong};
-use crate::cli::progress;
 use aftermath_record::files::records_jsonl;
 use aftermath_record::record::Record;
 use aftermath_record::summary::Report;
@@ -36,6 +36,7 @@ const TRIAL_COST: f64 = 1.5;
 pub struct ProgramSweeper<'a> {
     request: &'a Request<'a>,
     sweep: ProgramSweep<'a>,
+    watch: SweepWatch,
     /// The cases that have not been swept yet.
     surveyed: VecDeque<SurveyedCase>,
     records: Vec<Record>,
@@ -73,6 +74,7 @@ impl<'a> ProgramSweeper<'a> {
         let cases = scenario.services.iter().filter(|case| request.selects(AnyCase::Service(case)));
         Ok(ProgramSweeper {
             request,
+            watch: SweepWatch::start("running without faults"),
             sweep: ProgramSweep::new(scenario, cases, seed, options, &args.out)?,
             surveyed: VecDeque::new(),
             records: Vec::new(),
@@ -145,7 +147,7 @@ impl Sweeper for ProgramSweeper<'_> {
     }
 
     fn progress_bar(&self) -> ProgressBar {
-        progress::bar(self.case_count() as u64)
+        self.watch.bar.clone()
     }
 
     fn plan(&mut self, session: &mut Session) {
@@ -154,7 +156,6 @@ impl Sweeper for ProgramSweeper<'_> {
         for index in 0..self.case_count() {
             let begun = session.bar.elapsed();
             let case = self.sweep.survey(index);
-            session.bar.inc(1);
             if session.stop.load(Ordering::Relaxed) {
                 return self.surveyed.clear();
             }
@@ -163,25 +164,25 @@ impl Sweeper for ProgramSweeper<'_> {
             time += run_time.mul_f64(TRIAL_COST) * case.single_runs.div_ceil(session.jobs) as u32;
             self.surveyed.push_back(case);
         }
-        session.bar.inc_length(runs);
         if runs > 0 {
             let time = HumanDuration(time.max(Duration::from_secs(1)));
             let more =
                 if self.request.args.second { "; those of --second will follow" } else { "" };
             let line =
                 format!("making {} with a fault, in about {time}{more}\n", plural(runs, "run"));
-            session.bar.suspend(|| complain(&line));
+            self.watch.say(&line);
         }
     }
 
     fn sweep_case(&mut self, index: usize, session: &mut Session) -> Result<bool, UsageError> {
         let Some(case) = self.surveyed.pop_front() else { return Ok(false) };
-        let bar = &session.bar;
+        let watch = &self.watch;
+        watch.begin("single faults", Some(case.single_runs));
         let control = SweepControl {
             jobs: session.jobs,
             stop: session.stop,
-            on_run: &|| bar.inc(1),
-            on_pairs: &|pairs| bar.inc_length(pairs as u64),
+            on_run: &|| watch.count_run(),
+            on_pairs: &|pairs| watch.begin("second faults", Some(pairs)),
         };
         let swept = self.sweep.run(case, &control, &self.points_folder());
         if swept.lacks_steps {

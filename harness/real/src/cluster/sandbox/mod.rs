@@ -36,6 +36,7 @@ use crate::os::spawn::subprocess;
 use crate::os::user;
 use aftermath_core::cluster::{Blindness, ClusterSpec, Control};
 use aftermath_core::hosts::RunError;
+use aftermath_core::oversight;
 use aftermath_core::workload::{Recorded, WorkloadPlan};
 use exchange::{Purpose, Request, Response};
 use nix::sched::CloneFlags;
@@ -99,6 +100,7 @@ pub(super) fn respond(
     purpose: Purpose,
 ) -> Result<Response> {
     let guard = launch(&Request::Run(Box::new(spec.clone()), Box::new(plan.clone()), purpose))?;
+    oversight::count_ended_run();
     let response = exchange::read_response(guard.folder());
     response.map_err(|error| Error::Harness(format!("cannot read the result of the run: {error}")))
 }
@@ -139,8 +141,11 @@ fn start(guard: &mut Guard) -> Result<Process> {
 
 /// Runs a sandbox to its end, and returns the guard of its folder.
 fn launch(request: &Request) -> Result<Guard> {
+    if oversight::are_runs_abandoned() {
+        return Err(Error::Harness("the run was interrupted".to_string()));
+    }
     let mut guard = prepare_folder(request)?;
-    let Err(end) = start(&mut guard)?.wait() else {
+    let Err(end) = start(&mut guard)?.wait_unless(oversight::are_runs_abandoned) else {
         return Ok(guard);
     };
     let output = std::fs::read_to_string(guard.folder().join(LOG)).unwrap_or_default();

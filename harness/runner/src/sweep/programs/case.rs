@@ -17,6 +17,7 @@ use aftermath_application::targets::late::{self, LoadTiming};
 use aftermath_core::cluster::ClusterSpec;
 use aftermath_core::computing::EarlierCharges;
 use aftermath_core::faults::{self, FaultSettings, Keeps, Rival};
+use aftermath_core::oversight;
 use aftermath_core::points::Action;
 use aftermath_core::seed::Seed;
 use aftermath_core::workload::Recorded;
@@ -262,7 +263,9 @@ impl<'a> CaseSweep<'a> {
         let subject = self.subject(case);
         let id = self.id(stratum);
         let run = subject.run_with_history(id, folders.relative_folder(&subject, id));
-        folders.keep(&subject, id, &run);
+        if !oversight::are_runs_abandoned() {
+            folders.keep(&subject, id, &run);
+        }
         (run.record, run.result.unwrap_or_default())
     }
 
