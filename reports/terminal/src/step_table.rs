@@ -364,6 +364,10 @@ pub fn left_out(table: &StepTable) -> Vec<String> {
         let runs = plural(table.missing_pairs, "planned run");
         clauses.push(format!("{runs} with a second fault: {WHY_MISSING}"));
     }
+    if table.unsurveyed_timers > 0 {
+        let timers = plural(table.unsurveyed_timers, "timer");
+        clauses.push(format!("the steps of {timers}, because the sweep was cut short"));
+    }
     if table.lacks_plan {
         clauses.push(
             "an unknown number of runs: the records lack the sweep's first run, which has its plan"

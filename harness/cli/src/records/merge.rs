@@ -72,6 +72,16 @@ fn result_of(record: &Record) -> Record {
     Record { replay: String::new(), ..record.clone() }
 }
 
+/// Whether both are the first run of one sweep, and only `whole` has planned the runs at its timers.
+fn completes_plan(whole: &Record, cut_short: &Record) -> bool {
+    let split = |record: &Record| {
+        let mut result = result_of(record);
+        let plan = result.history.as_mut()?.steps.sweep.take()?;
+        Some((result, plan.unsurveyed_timers))
+    };
+    matches!((split(whole), split(cut_short)), (Some((one, 0)), Some((other, 1..))) if one == other)
+}
+
 /// Rejects a case that has runs in both real and virtual time, which its row would average.
 /// `worlds` has the world of each case of real processes so far.
 fn require_one_clock(
@@ -172,10 +182,14 @@ impl MergedRecords {
         let mut kept: Vec<(u64, u64)> = Vec::with_capacity(self.runs.len());
         let mut lines = Lines::of(self);
         for &(number, at) in &self.runs {
-            if let Some(last) = kept.last().filter(|(last, _)| *last == number) {
+            if let Some(last) = kept.last_mut().filter(|(last, _)| *last == number) {
                 let first = lines.record(last.1)?;
                 let second = lines.record(at)?;
-                if result_of(&first) == result_of(&second) {
+                if result_of(&first) == result_of(&second) || completes_plan(&first, &second) {
+                    continue;
+                }
+                if completes_plan(&second, &first) {
+                    last.1 = at;
                     continue;
                 }
                 // Two runs outside of campaigns may have the same hash.

@@ -55,6 +55,8 @@ pub struct StepTable<'a> {
     pub shared: u64,
     /// Whether the first run of a seed is missing, so that it is unknown what else is.
     pub lacks_plan: bool,
+    /// The number of timers for whose steps no run has been planned yet.
+    pub unsurveyed_timers: u64,
     /// What no shard tries, as clauses.
     pub left_out: Vec<String>,
     /// The number of runs that differed when they were made again.
@@ -140,7 +142,10 @@ impl<'a> StepTable<'a> {
 
     /// Whether a cell lacks runs, or may lack them.
     pub fn is_incomplete(&self) -> bool {
-        self.lacks_plan || self.missing_runs() > 0 || self.untried_cells() > 0
+        self.lacks_plan
+            || self.unsurveyed_timers > 0
+            || self.missing_runs() > 0
+            || self.untried_cells() > 0
     }
 
     /// Whether second faults were asked for, and none has followed any of the planned runs. A part

@@ -121,6 +121,10 @@ impl SweptRuns {
             has_second_faults: plans.iter().any(|plan| plan.has_second_faults),
             shared: plans.iter().map(|plan| plan.shared).fold(0, u64::saturating_add),
             lacks_plan: self.seeds.iter().any(|seed| !self.first_runs.contains_key(seed)),
+            unsurveyed_timers: plans
+                .iter()
+                .map(|plan| plan.unsurveyed_timers)
+                .fold(0, u64::saturating_add),
             left_out: distinct(left_out),
             unrepeated: self.unrepeated,
             notes: self.notes_of_trials(),

@@ -130,6 +130,16 @@ pub(crate) fn effects(record: &Record, history: &History) -> Vec<Effect> {
     }
 }
 
+/// One key for each effect of a run of a sweep. A run that adds no key to those of earlier runs has
+/// probably met one of their bugs.
+pub fn kinds_of_harm(record: &Record) -> Vec<String> {
+    let Some(history) = record.history.as_deref() else { return Vec::new() };
+    let Some(tried) = history.steps.trial.last() else { return Vec::new() };
+    let origin = (record.status, &tried.role, tried.fault == OVERLAP);
+    let key = |effect: &Effect| format!("{origin:?} {} {:?}", effect.kind, effect.output);
+    effects(record, history).iter().map(key).collect()
+}
+
 /// The work that the system still held at the end, if any.
 fn stuck(history: &History) -> Option<Effect> {
     let size = history.stuck?;

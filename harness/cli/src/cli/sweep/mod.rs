@@ -1,10 +1,11 @@
 //! `aftermath sweep`: injects a failure at every point of each selected case.
 //!
 //! This file selects the cases and works through them. What a point is, and what is printed and
-//! written, depends on the subject: `strategies`, `service` and `programs` each implement
-//! [`Sweeper`]. None of them chooses a fault: that is done in `aftermath_runner::sweep` and
-//! `aftermath_streams::sweep`.
+//! written, depends on the subject: `strategies` and `service` each implement [`Sweeper`], and
+//! `programs` sweeps all its cases together. None of them chooses a fault: that is done in
+//! `aftermath_runner::sweep` and `aftermath_streams::sweep`.
 
+mod collector;
 mod programs;
 mod service;
 mod strategies;
@@ -27,7 +28,6 @@ use aftermath_systems::claim::FaultKind;
 use aftermath_systems::options::format_duration;
 use aftermath_systems::protocol::{Nanos, SECOND};
 use indicatif::ProgressBar;
-use programs::ProgramSweeper;
 use service::ServiceSweeper;
 use std::num::NonZeroUsize;
 use std::path::Path;
@@ -57,7 +57,7 @@ struct Session<'a> {
     output: Output,
 }
 
-/// The part of a sweep that differs between strategies, services and clusters.
+/// The part of a sweep that differs between strategies and services.
 trait Sweeper {
     /// The number of selected cases. A case counts once for each strategy or variant.
     fn case_count(&self) -> usize;
@@ -67,9 +67,6 @@ trait Sweeper {
 
     /// A progress bar that counts runs.
     fn progress_bar(&self) -> ProgressBar;
-
-    /// Finds the runs of all cases and says how many they are, if that takes runs of its own.
-    fn plan(&mut self, _session: &mut Session) {}
 
     /// Sweeps one case, prints its summary, and writes scenarios that repeat its broken runs. Returns
     /// whether all of its runs were made.
@@ -107,9 +104,10 @@ pub fn sweep(args: &SweepArgs, registry: &Registry) -> Result<Exit, UsageError> 
             "{path}: {option} is for clusters and applications, which have [[nodes]]; omit it"
         )));
     }
-    let mut sweeper: Box<dyn Sweeper> = if is_of_cluster {
-        Box::new(ProgramSweeper::new(&request).map_err(wrong)?)
-    } else if is_of_strategies {
+    if is_of_cluster {
+        return programs::sweep(&request);
+    }
+    let mut sweeper: Box<dyn Sweeper> = if is_of_strategies {
         Box::new(StrategySweeper::new(&request).map_err(wrong)?)
     } else {
         Box::new(ServiceSweeper::new(&request).map_err(wrong)?)
@@ -157,7 +155,6 @@ fn sweep_cases(sweeper: &mut dyn Sweeper, jobs: usize, output: Output) -> Result
     let stop = interrupt::listen();
     let _folders = sweeper.make_folders()?;
     let mut session = Session { jobs, stop, bar: sweeper.progress_bar(), output };
-    sweeper.plan(&mut session);
     let mut completed = 0;
     for index in 0..sweeper.case_count() {
         if sweeper.sweep_case(index, &mut session)? {

@@ -13,7 +13,7 @@ use crate::subject::masking::mask_record;
 use crate::subject::recorded::RecordedSubject;
 use crate::subject::references::ReferenceCache;
 use aftermath_application::targets::inputs::RelatedInputs;
-use aftermath_application::targets::late::{self, LoadTiming};
+use aftermath_application::targets::late::{self, LateTimer, LoadTiming};
 use aftermath_core::cluster::ClusterSpec;
 use aftermath_core::computing::EarlierCharges;
 use aftermath_core::faults::{self, FaultSettings, Keeps, Rival};
@@ -26,6 +26,7 @@ use aftermath_judge::plan::settled_service;
 use aftermath_judge::plan::swarm::hosts::host;
 use aftermath_judge::record::RunId;
 use aftermath_judge::steps::Roles;
+use aftermath_judge::threads::in_order;
 use aftermath_record::history::kind;
 use aftermath_record::program_steps::{ProgramSteps, StepFault};
 use aftermath_record::record::{Record, Status};
@@ -65,6 +66,22 @@ pub struct CaseSweep<'a> {
     /// CPU times measured in the run without faults. Later runs reuse them up to their fault, so
     /// that they reach it at the same instant.
     charges: OnceLock<Arc<EarlierCharges>>,
+}
+
+/// What the runs without faults have shown of a case so far.
+pub struct CaseSurvey {
+    record: Record,
+    first_run: Recorded,
+    pub plan: CaseSweepPlan,
+    /// The timers whose steps the plan still lacks. Each takes several runs to survey.
+    pub timers: Vec<LateTimer>,
+}
+
+impl CaseSurvey {
+    /// Whether the run without faults has held, and has no step to try.
+    pub fn lacks_steps(&self) -> bool {
+        self.record.status == Status::Held && self.plan.trials.is_empty() && self.timers.is_empty()
+    }
 }
 
 /// A run with one or two faults at steps.
@@ -117,18 +134,32 @@ impl<'a> CaseSweep<'a> {
 
     /// Makes the first run, and plans the trials. Unless that run has held, there are none: a
     /// trial could not tell what its own fault has done.
-    pub fn survey(&self, folders: &RealRuns) -> (Record, CaseSweepPlan) {
-        let (mut record, run) = self.run(&self.case, 0, folders);
-        self.charges.get_or_init(|| Arc::new(EarlierCharges::of_run(&run.usage)));
+    pub fn survey(&self, folders: &RealRuns) -> CaseSurvey {
+        let (record, first_run) = self.run(&self.case, 0, folders);
+        self.charges.get_or_init(|| Arc::new(EarlierCharges::of_run(&first_run.usage)));
         let scope = &self.settings.scope;
-        let mut plan = self.observe(&run, |observed| CaseSweepPlan::new(observed, scope));
-        let is_held = record.status == Status::Held;
-        if is_held {
-            self.add_late_steps(&mut plan, &run);
-        } else {
+        let mut plan = self.observe(&first_run, |observed| CaseSweepPlan::new(observed, scope));
+        let mut timers = Vec::new();
+        if record.status != Status::Held {
             plan.trials.clear();
+        } else if self.spec.application.is_some() {
+            let roles = Roles::of(self.spec);
+            timers = late::timers(&first_run, &roles, &plan.nodes, |step| scope.selects(step));
+            plan.late.extend(timers.iter().flat_map(|timer| timer.steps.clone()));
+            timers.truncate(late::TIMERS_MAX);
         }
-        self.observe(&run, |observed| plan.finish(observed, scope));
+        CaseSurvey { record, first_run, plan, timers }
+    }
+
+    /// The record of the first run, with the plan as far as it is known.
+    pub fn first_record(&self, survey: &CaseSurvey) -> Record {
+        let mut record = survey.record.clone();
+        let is_held = record.status == Status::Held;
+        let mut plan = survey.plan.clone();
+        for timer in &survey.timers {
+            plan.add_unsurveyed(&timer.steps);
+        }
+        self.observe(&survey.first_run, |observed| plan.finish(observed, &self.settings.scope));
         plan.table.has_second_faults = !self.settings.second_kinds.is_empty();
         if !plan.table.has_second_faults {
             plan.table.not_tried.push("the steps of a restart: add --second".to_string());
@@ -145,26 +176,38 @@ impl<'a> CaseSweep<'a> {
             }
         }
         mask_record(&self.subject(&self.case).secrets(), &mut record);
-        (record, plan)
+        record
     }
 
-    /// Plans the trials at the steps that an application makes only after its inputs.
-    fn add_late_steps(&self, plan: &mut CaseSweepPlan, first_run: &Recorded) {
+    /// Plans the trials at the steps that an application makes only after its inputs. It plans those
+    /// of all timers or, if it `must_stop`, of none.
+    pub fn survey_timers(
+        &self,
+        survey: &mut CaseSurvey,
+        jobs: usize,
+        must_stop: impl Fn() -> bool + Sync,
+    ) {
         let Some(application) = &self.spec.application else { return };
-        let scope = &self.settings.scope;
-        let run_with = |timing| self.run(&self.case_timed(timing), 0, &RealRuns::default()).1;
-        let timers =
-            late::timers(first_run, &Roles::of(self.spec), &plan.nodes, |step| scope.selects(step));
-        plan.late.extend(timers.iter().flat_map(|timer| timer.steps.clone()));
-        for timer in timers.iter().take(late::TIMERS_MAX) {
-            let mut timing = timer.timing(application);
-            let mut run = run_with(timing);
-            if let Some(corrected) = timer.corrected(timing, &run, application) {
-                timing = corrected;
-                run = run_with(timing);
+        let run_with = |timing| {
+            let run = || self.run(&self.case_timed(timing), 0, &RealRuns::default()).1;
+            (!must_stop()).then(|| (timing, run()))
+        };
+        let meet = |index: usize| {
+            let timer = &survey.timers[index];
+            let (timing, run) = run_with(timer.timing(application))?;
+            match timer.corrected(timing, &run, application) {
+                Some(corrected) => run_with(corrected),
+                None => Some((timing, run)),
             }
+        };
+        let runs = in_order(survey.timers.len(), jobs, meet, Option::is_none);
+        if runs.iter().any(Option::is_none) || oversight::are_runs_abandoned() {
+            return;
+        }
+        let scope = &self.settings.scope;
+        for (timer, (timing, run)) in survey.timers.drain(..).zip(runs.into_iter().flatten()) {
             // If this run has not held, its trials will not either, and they will say why.
-            self.observe(&run, |observed| plan.add_late(observed, scope, timing, &timer.steps));
+            self.observe(&run, |it| survey.plan.add_late(it, scope, timing, &timer.steps));
         }
     }
 

@@ -1,5 +1,6 @@
 //! What a sweep is asked to try, and one fault at one point.
 
+use super::impact::CallImpact;
 use aftermath_application::targets::late::LoadTiming;
 use aftermath_core::faults::Keeps;
 use aftermath_core::points::{Point, without_operation};
@@ -103,6 +104,7 @@ pub struct SweptFault {
     pub before: Option<String>,
     /// Its place among the trials of its step and kind, from 0.
     pub rank: usize,
+    pub impact: CallImpact,
     /// Whether the point is the reply to its step, and not the step itself.
     pub is_at_reply: bool,
     /// The least `workload.after` with which the point lies within the load, ns.

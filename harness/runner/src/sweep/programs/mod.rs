@@ -14,6 +14,7 @@
 //! | Where does a second fault come? | `recovery` |
 //! | What is left out? | `not_tried` |
 //! | Which planned runs does this command make? | `share` |
+//! | Which come first? | `order`, with `impact` |
 //! | How is one run made? | `case` |
 //!
 //! What only an application has comes from [`aftermath_application::targets`]: the inputs that can
@@ -22,7 +23,9 @@
 mod case;
 mod choice;
 mod fault;
+mod impact;
 mod not_tried;
+mod order;
 mod plan;
 mod recovery;
 mod settings;
@@ -32,60 +35,71 @@ mod survey;
 mod tests;
 mod twins;
 
+use crate::explore::interrupt::INTERRUPTED;
 use crate::explore::real_runs::RealRuns;
 use aftermath_judge::threads::{in_order, part};
 use aftermath_record::record::{Record, Status};
 use aftermath_scenario::config::{Scenario, ServiceCase};
-use case::CaseSweep;
+use case::{CaseSurvey, CaseSweep};
 use fault::SweptFault;
-use plan::CaseSweepPlan;
 use settings::CaseSweepSettings;
 pub use settings::ProgramSweepOptions;
 use share::{PlannedRun, pair_runs, single_runs};
-use std::path::Path;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+use std::sync::atomic::Ordering;
 
 /// The sweep of the selected cases of a scenario.
 pub struct ProgramSweep<'a> {
     cases: Vec<CaseSweep<'a>>,
     options: ProgramSweepOptions,
     folders: RealRuns,
+    /// The folder of the scenarios that repeat single runs.
+    pub points_folder: PathBuf,
 }
 
 /// A case whose first run has been made.
 pub struct SurveyedCase {
-    index: usize,
-    first_run: Record,
-    plan: CaseSweepPlan,
-    /// The number of runs with one fault that this command will make.
+    survey: CaseSurvey,
+    /// The second faults for each run that has been made, by its stratum.
+    seconds: BTreeMap<u32, Vec<SweptFault>>,
+    /// The number of runs with one fault that this command will make, without those at timers.
     pub single_runs: usize,
-    /// About how many runs it took to make the plan, reference runs included.
-    pub runs_made: u32,
+    /// How many of those are in the first pass.
+    pub first_pass_runs: usize,
 }
 
-/// How the runs of a sweep are made, and who is told about them.
-pub struct SweepControl<'a> {
-    /// The number of runs that proceed at once.
-    pub jobs: usize,
-    /// Set if the user has interrupted.
-    pub stop: &'a AtomicBool,
-    /// Called after each run with a fault.
-    pub on_run: &'a (dyn Fn() + Sync),
-    /// Called with the number of runs with two faults, once that is known.
-    pub on_pairs: &'a dyn Fn(usize),
-}
-
-/// The runs of one case.
-#[derive(Default)]
-pub struct SweptCase {
-    /// The run without faults comes first.
-    pub runs: Vec<SweptProgramRun>,
-    /// The number of runs with two faults.
-    pub pairs: usize,
+impl SurveyedCase {
     /// Whether its run without faults has held, and has no step to try.
-    pub lacks_steps: bool,
-    /// Whether all runs that this command has planned were made.
-    pub is_complete: bool,
+    pub fn lacks_steps(&self) -> bool {
+        self.survey.lacks_steps()
+    }
+
+    /// Whether runs at timers have yet to be planned.
+    pub fn has_unsurveyed_timers(&self) -> bool {
+        !self.survey.timers.is_empty()
+    }
+}
+
+/// The parts of a sweep after its first runs, in their order. Each covers all cases.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum SweepPhase {
+    FirstPass,
+    Timers,
+    OtherRuns,
+    Pairs,
+}
+
+/// Gets the runs of a sweep as they end, and can cut it short.
+pub trait SweepObserver: Sync {
+    /// A phase with this many runs with faults begins.
+    fn begin(&self, phase: SweepPhase, runs: usize);
+
+    /// Takes a run of the case with this index. A first run comes again when its plan has grown.
+    fn add(&self, case: usize, run: SweptProgramRun);
+
+    /// Whether no further run may start.
+    fn must_stop(&self) -> bool;
 }
 
 /// One run of a sweep.
@@ -117,7 +131,12 @@ impl<'a> ProgramSweep<'a> {
                 CaseSweepSettings::of(&options, spec)?,
             )?);
         }
-        Ok(ProgramSweep { cases: sweeps, options, folders: RealRuns::in_folder(out) })
+        Ok(ProgramSweep {
+            cases: sweeps,
+            options,
+            folders: RealRuns::in_folder(out),
+            points_folder: out.join("points"),
+        })
     }
 
     pub fn case_count(&self) -> usize {
@@ -133,56 +152,145 @@ impl<'a> ProgramSweep<'a> {
         &self.folders
     }
 
-    /// Makes the first run of a case, and plans its faults.
-    pub fn survey(&self, index: usize) -> SurveyedCase {
-        let (first_run, plan) = self.cases[index].survey(&self.folders);
-        let single_runs = single_runs(&plan, &self.options).len();
-        SurveyedCase { index, first_run, single_runs, runs_made: plan.runs_made, plan }
+    /// Makes the first run of each case, and plans its faults. Returns `None` after an interruption.
+    pub fn survey(&self) -> Option<Vec<SurveyedCase>> {
+        let mut surveyed = Vec::new();
+        for case in &self.cases {
+            let survey = case.survey(&self.folders);
+            if is_interrupted() {
+                return None;
+            }
+            let runs = single_runs(&survey.plan, &self.options);
+            surveyed.push(SurveyedCase {
+                survey,
+                seconds: BTreeMap::new(),
+                single_runs: runs.first_pass.len() + runs.others.len(),
+                first_pass_runs: runs.first_pass.len(),
+            });
+        }
+        Some(surveyed)
     }
 
-    /// Makes the runs of a case with one fault, and then those with two. The scenarios that repeat
-    /// them are for files in the folder `scenarios`.
+    /// Makes the runs with faults, `jobs` at once. Returns the phase in which it was cut short, if any.
     pub fn run(
         &self,
-        surveyed: SurveyedCase,
-        control: &SweepControl,
-        scenarios: &Path,
-    ) -> SweptCase {
-        let SurveyedCase { index, first_run, plan, .. } = surveyed;
-        let case = &self.cases[index];
-        let lacks_steps = plan.trials.is_empty() && first_run.status == Status::Held;
-        let mut swept = SweptCase { lacks_steps, ..SweptCase::default() };
-        swept.runs.push(SweptProgramRun { record: first_run, scenario: None });
-
-        // Returns the second faults for each run that was made.
-        let mut make = |planned: &[PlannedRun]| -> Vec<Vec<SweptFault>> {
-            let (stop, on_run) = (control.stop, control.on_run);
-            let run = |place: usize| {
-                let PlannedRun { faults, stratum } = &planned[place];
-                let is_over = stop.load(Ordering::Relaxed) || self.folders.cannot_write();
-                let run =
-                    (!is_over).then(|| case.try_faults(&plan, faults, *stratum, &self.folders));
-                on_run();
-                // Ctrl-C also ends the processes of a run, which then shows nothing about the system.
-                run.filter(|_| !stop.load(Ordering::Relaxed))
+        cases: &mut [SurveyedCase],
+        jobs: usize,
+        observer: &dyn SweepObserver,
+    ) -> Option<SweepPhase> {
+        self.report_plans(cases, observer);
+        for phase in
+            [SweepPhase::FirstPass, SweepPhase::Timers, SweepPhase::OtherRuns, SweepPhase::Pairs]
+        {
+            let is_whole = match phase {
+                SweepPhase::Timers => self.survey_timers(cases, jobs, observer),
+                _ => self.make_runs(phase, cases, jobs, observer),
             };
-            let results = in_order(planned.len(), control.jobs, run, Option::is_none);
-            let mut seconds = Vec::new();
-            for (planned, run) in planned.iter().zip(results.into_iter().flatten()) {
-                let has_held = run.record.status == Status::Held;
-                let scenario = (!has_held).then(|| case.to_toml(&planned.faults, scenarios));
-                swept.runs.push(SweptProgramRun { record: run.record, scenario });
-                seconds.push(run.seconds);
+            if !is_whole {
+                return Some(phase);
             }
-            seconds
-        };
-        let singles = single_runs(&plan, &self.options);
-        let seconds = make(&singles);
-        let most = part(self.options.pairs, index, self.cases.len());
-        let pairs = pair_runs(&plan, |it| case.is_first_of_pairs(it), &singles, &seconds, most);
-        (control.on_pairs)(pairs.len());
-        let made = make(&pairs).len();
-        let is_complete = seconds.len() == singles.len() && made == pairs.len();
-        SweptCase { pairs: made, is_complete, ..swept }
+        }
+        None
     }
+
+    fn report_plans(&self, cases: &[SurveyedCase], observer: &dyn SweepObserver) {
+        for (index, case) in cases.iter().enumerate() {
+            let record = self.cases[index].first_record(&case.survey);
+            observer.add(index, SweptProgramRun { record, scenario: None });
+        }
+    }
+
+    /// Returns whether all timers have been surveyed.
+    fn survey_timers(
+        &self,
+        cases: &mut [SurveyedCase],
+        jobs: usize,
+        observer: &dyn SweepObserver,
+    ) -> bool {
+        observer.begin(SweepPhase::Timers, 0);
+        for (sweep, case) in self.cases.iter().zip(&mut *cases) {
+            sweep.survey_timers(&mut case.survey, jobs, || self.must_stop(observer));
+        }
+        self.report_plans(cases, observer);
+        !cases.iter().any(SurveyedCase::has_unsurveyed_timers)
+    }
+
+    /// The runs of a phase, each with the index of its case. The cases take turns.
+    fn runs_of(&self, phase: SweepPhase, cases: &[SurveyedCase]) -> Vec<(usize, PlannedRun)> {
+        let mut all = Vec::new();
+        for (index, case) in cases.iter().enumerate() {
+            let plan = &case.survey.plan;
+            let runs = match phase {
+                SweepPhase::FirstPass => single_runs(plan, &self.options).first_pass,
+                SweepPhase::Timers => Vec::new(),
+                SweepPhase::OtherRuns => single_runs(plan, &self.options).others,
+                SweepPhase::Pairs => {
+                    let most = part(self.options.pairs, index, cases.len());
+                    pair_runs(
+                        plan,
+                        |it| self.cases[index].is_first_of_pairs(it),
+                        &case.seconds,
+                        most,
+                    )
+                }
+            };
+            all.extend(runs.into_iter().map(|run| (index, run)).enumerate());
+        }
+        all.sort_by_key(|(turn, _)| *turn);
+        all.into_iter().map(|(_, run)| run).collect()
+    }
+
+    /// Returns whether all runs of the phase were made.
+    fn make_runs(
+        &self,
+        phase: SweepPhase,
+        cases: &mut [SurveyedCase],
+        jobs: usize,
+        observer: &dyn SweepObserver,
+    ) -> bool {
+        let runs = self.runs_of(phase, cases);
+        observer.begin(phase, runs.len());
+        let make = |place: usize| {
+            let (index, planned) = &runs[place];
+            self.make_run(*index, &cases[*index].survey, planned, observer)
+        };
+        let results = in_order(runs.len(), jobs, make, |_| false);
+        for ((index, planned), seconds) in runs.iter().zip(results) {
+            let Some(seconds) = seconds else { return false };
+            cases[*index].seconds.insert(planned.stratum, seconds);
+        }
+        true
+    }
+
+    /// Gives one run to the observer, and returns its second faults; `None` if it was not made.
+    fn make_run(
+        &self,
+        index: usize,
+        survey: &CaseSurvey,
+        planned: &PlannedRun,
+        observer: &dyn SweepObserver,
+    ) -> Option<Vec<SweptFault>> {
+        let case = &self.cases[index];
+        let faults = Vec::from_iter(&planned.faults);
+        if self.must_stop(observer) {
+            return None;
+        }
+        let run = case.try_faults(&survey.plan, &faults, planned.stratum, &self.folders);
+        // An interruption ends the processes of a run, which then shows nothing about the system.
+        if is_interrupted() {
+            return None;
+        }
+        let has_held = run.record.status == Status::Held;
+        let scenario = (!has_held).then(|| case.to_toml(&faults, &self.points_folder));
+        observer.add(index, SweptProgramRun { record: run.record, scenario });
+        Some(run.seconds)
+    }
+
+    fn must_stop(&self, observer: &dyn SweepObserver) -> bool {
+        is_interrupted() || self.folders.cannot_write() || observer.must_stop()
+    }
+}
+
+fn is_interrupted() -> bool {
+    INTERRUPTED.load(Ordering::SeqCst)
 }

@@ -19,14 +19,15 @@ const POINTS_OF_STEP_MAX: usize = 6;
 const OTHER_OVERLAPS_MAX: usize = 20;
 
 /// The plan of one case.
+#[derive(Clone)]
 pub struct CaseSweepPlan {
     pub table: SweepPlan,
-    /// The first trial of every step and kind comes before the second of any.
+    /// The stratum of each is its index plus one. Those at timers come last.
     pub trials: Vec<SweptFault>,
+    /// The number of trials before those at timers.
+    pub early_trials: usize,
     /// The nodes whose steps are tried.
     pub nodes: BTreeSet<String>,
-    /// About how many runs it took to make this plan, reference runs included.
-    pub runs_made: u32,
     /// The names of the steps that each node made in the run without faults.
     known: BTreeSet<(String, String)>,
     /// The names of the steps with circumstances that no trial meets.
@@ -40,7 +41,7 @@ pub struct CaseSweepPlan {
 impl CaseSweepPlan {
     /// The plan for the steps of the load. [`CaseSweepPlan::finish`] says what it leaves out.
     pub fn new(observed: ObservedRun, scope: &SweepScope) -> CaseSweepPlan {
-        let ObservedRun { points, roles, .. } = observed;
+        let points = observed.points;
         let is_chosen = !scope.nodes.is_empty();
         let all = points.list.iter().chain(&points.after_load);
         let mut plan = CaseSweepPlan {
@@ -48,14 +49,15 @@ impl CaseSweepPlan {
             trials: Vec::new(),
             nodes: if is_chosen { scope.nodes.clone() } else { own_programs(observed) },
             known: all.map(|point| (point.node.clone(), point.name())).collect(),
-            // An application makes its second reference run together with the first run.
-            runs_made: if roles.is_application { 2 } else { 1 },
+            early_trials: 0,
             crowded: BTreeSet::new(),
             late: BTreeSet::new(),
             awaited: BTreeSet::new(),
         };
         plan.add(observed, scope, LoadTiming::default(), |_| true);
         plan.add_locks(observed, scope);
+        plan.trials.sort_by_key(|trial| trial.rank);
+        plan.early_trials = plan.trials.len();
         plan
     }
 
@@ -73,6 +75,12 @@ impl CaseSweepPlan {
         self.add(ObservedRun { points, ..observed }, scope, LoadTiming::default(), is_lock);
     }
 
+    /// Notes a timer with these steps, for which no run has been planned yet.
+    pub fn add_unsurveyed(&mut self, names: &BTreeSet<String>) {
+        self.table.unsurveyed_timers += 1;
+        self.awaited.extend(names.iter().cloned());
+    }
+
     /// Adds the steps with these names, from a run whose load was changed to meet them.
     pub fn add_late(
         &mut self,
@@ -82,7 +90,6 @@ impl CaseSweepPlan {
         names: &BTreeSet<String>,
     ) {
         let points = &observed.points.list;
-        self.runs_made += 3;
         self.awaited.extend(points.iter().map(Point::name).filter(|name| names.contains(name)));
         let is_late =
             |step: &Step| step.points.iter().any(|it| names.contains(&points[*it].name()));
@@ -151,7 +158,6 @@ impl CaseSweepPlan {
         } else {
             twins::merge(trials, points)
         });
-        self.trials.sort_by_key(|trial| trial.rank);
     }
 
     /// The row of a step. A new one comes after the others of its role.

@@ -1,51 +1,77 @@
 //! Chooses the planned runs that one command makes, under `--limit`, `--pairs` and `--shard`.
 
 use super::fault::SweptFault;
+use super::order::{is_in_first_pass, likeliest_first};
 use super::plan::CaseSweepPlan;
 use super::settings::ProgramSweepOptions;
 use aftermath_judge::threads::part;
+use std::collections::BTreeMap;
 
 /// A run to make.
-pub struct PlannedRun<'t> {
+pub struct PlannedRun {
     /// One fault, or two in their order.
-    pub faults: Vec<&'t SweptFault>,
+    pub faults: Vec<SweptFault>,
     /// The number of the run in its case, which is the same in every shard.
     pub stratum: u32,
 }
 
-/// The runs with one fault that `--limit` and `--shard` leave.
-pub fn single_runs<'t>(
-    plan: &'t CaseSweepPlan,
-    options: &ProgramSweepOptions,
-) -> Vec<PlannedRun<'t>> {
-    let mut runs: Vec<PlannedRun> = Vec::new();
-    for (fault, stratum) in plan.trials.iter().zip(1..) {
-        let of_kind = || runs.iter().filter(|run| run.faults[0].kind == fault.kind).count();
-        if options.limit.is_none_or(|limit| of_kind() < limit) {
-            runs.push(PlannedRun { faults: vec![fault], stratum });
-        }
-    }
-    let (shard, shards) = options.shard;
-    runs.into_iter().skip(shard).step_by(shards).collect()
+/// The runs with one fault that `--limit` and `--shard` leave, in the order in which they are made.
+pub struct SingleRuns {
+    /// These stay the same when the plan gets its runs at timers.
+    pub first_pass: Vec<PlannedRun>,
+    pub others: Vec<PlannedRun>,
 }
 
-/// The runs that add a second fault to the `singles`, each of which has its list in `seconds`. The
-/// case may have `most` of them, which are shared out over the first faults of all shards.
-pub fn pair_runs<'t>(
+pub fn single_runs(plan: &CaseSweepPlan, options: &ProgramSweepOptions) -> SingleRuns {
+    let faults = &plan.trials;
+    let mut chosen = Vec::from_iter(0..faults.len());
+    chosen.sort_by_key(|index| faults[*index].rank);
+    let mut counts = BTreeMap::new();
+    chosen.retain(|index| {
+        let count = counts.entry(faults[*index].kind).or_insert(0);
+        *count += 1;
+        options.limit.is_none_or(|limit| *count <= limit)
+    });
+    // Under a limit, a run at a timer may yet take the place of any run but the first of a step.
+    let is_certain = |index: usize| options.limit.is_none() || faults[index].rank == 0;
+    let is_first = |index: usize| {
+        index < plan.early_trials && is_certain(index) && is_in_first_pass(&faults[index])
+    };
+    // Dealing the runs out kind by kind gives each shard a mix.
+    chosen.sort_by_key(|index| (!is_first(*index), faults[*index].kind));
+    let (shard, shards) = options.shard;
+    let own = chosen.into_iter().skip(shard).step_by(shards);
+    let (first_pass, others) = own.partition(|index| is_first(*index));
+    let [first_pass, others] = [first_pass, others].map(|indices| {
+        let run = |index: usize| PlannedRun {
+            faults: vec![faults[index].clone()],
+            stratum: index as u32 + 1,
+        };
+        likeliest_first(indices, faults).into_iter().map(run).collect()
+    });
+    SingleRuns { first_pass, others }
+}
+
+/// The runs that add a second fault. `seconds` has those faults by the stratum of the run with the
+/// first. The case may have `most` pairs, which are shared out over the first faults of all shards.
+pub fn pair_runs(
     plan: &CaseSweepPlan,
     is_first: impl Fn(&SweptFault) -> bool,
-    singles: &[PlannedRun<'t>],
-    seconds: &'t [Vec<SweptFault>],
+    seconds: &BTreeMap<u32, Vec<SweptFault>>,
     most: usize,
-) -> Vec<PlannedRun<'t>> {
+) -> Vec<PlannedRun> {
     let firsts_in = |faults: &[SweptFault]| faults.iter().filter(|fault| is_first(fault)).count();
     let firsts = firsts_in(&plan.trials);
     let mut runs = Vec::new();
-    for (first, seconds) in singles.iter().zip(seconds).filter(|(_, all)| !all.is_empty()) {
-        let earlier = firsts_in(&plan.trials[..first.stratum as usize - 1]);
+    for (of_first, seconds) in seconds.iter().filter(|(_, all)| !all.is_empty()) {
+        let index = *of_first as usize - 1;
+        let earlier = firsts_in(&plan.trials[..index]);
         for (second, round) in seconds.iter().take(part(most, earlier, firsts)).zip(1..) {
-            let stratum = first.stratum + round * plan.trials.len() as u32;
-            runs.push(PlannedRun { faults: vec![first.faults[0], second], stratum });
+            let stratum = of_first + round * plan.trials.len() as u32;
+            runs.push(PlannedRun {
+                faults: vec![plan.trials[index].clone(), second.clone()],
+                stratum,
+            });
         }
     }
     runs

@@ -2,6 +2,7 @@
 
 use super::choice::Circumstances;
 use super::fault::{FaultForm, SweepScope, SweptFault, SweptFaultKind};
+use super::impact::{CallImpact, READS};
 use aftermath_application::targets::inputs::RelatedInputs;
 use aftermath_application::targets::late::LoadTiming;
 use aftermath_core::faults::Keeps;
@@ -19,26 +20,6 @@ const BEFORE_STEP_NS: Nanos = 10 * MILLISECOND;
 /// These commands touch no data, so holding one up is no different from holding up the next.
 const WITHOUT_DATA: [&str; 9] =
     ["connect", "HELLO", "CLIENT", "PING", "BEGIN", "START", "MAIL", "RCPT", DISCONNECT];
-
-/// The commands of SQL, Redis and HTTP that only read.
-const READS: [&str; 16] = [
-    "SELECT",
-    "GET",
-    "MGET",
-    "EXISTS",
-    "HGET",
-    "HMGET",
-    "HGETALL",
-    "HEXISTS",
-    "SISMEMBER",
-    "SMEMBERS",
-    "SCARD",
-    "LLEN",
-    "LRANGE",
-    "ZCARD",
-    "ZRANGE",
-    "ZSCORE",
-];
 
 /// What a run without a fault at a step has shown.
 #[derive(Clone, Copy)]
@@ -228,12 +209,39 @@ impl<'a> PointSurvey<'a> {
             step: step.name.clone(),
             before: if kind.interrupts() { next.map(|next| next.action.phrase()) } else { None },
             rank,
+            impact: self.impact(step, kind, index),
             is_at_reply: self.steps.step_of(index).is_none(),
             after_ns: 0,
             form,
             timing: LoadTiming::default(),
             stands_for: Vec::new(),
         }
+    }
+
+    /// How much is at stake for a kind of fault at a point.
+    fn impact(&self, step: &Step, kind: SweptFaultKind, index: usize) -> CallImpact {
+        let (points, roles) = (self.steps.points, self.observed.roles);
+        // A reply counts as its request.
+        let request = step.points.iter().rfind(|it| **it <= index).copied().unwrap_or(index);
+        let impact = CallImpact::of(points, request, roles);
+        if kind == SweptFaultKind::Overlap {
+            // A race needs a change that rests on an earlier read. Reads of files are no points.
+            let may_race = match points[index].action {
+                Action::File(FileChange::Lock, _) => self.follows_read(index),
+                Action::File(..) => true,
+                _ => impact != CallImpact::None && self.follows_read(index),
+            };
+            return if may_race {
+                CallImpact::Changes
+            } else {
+                impact.max(CallImpact::Uncommitted)
+            };
+        }
+        // A broker may have forgotten the work that it has just handed over.
+        if step.is_input && !is_from_client(&points[request], roles) {
+            return CallImpact::Changes;
+        }
+        impact
     }
 
     /// The forms in which a kind of fault is tried at a point.

@@ -6,6 +6,8 @@
 use super::fault::{FaultForm, SweepScope, SweptFaultKind};
 use super::plan::CaseSweepPlan;
 use super::recovery::RecoveryRun;
+use super::settings::ProgramSweepOptions;
+use super::share::{SingleRuns, single_runs};
 use super::survey::ObservedRun;
 use aftermath_application::targets::inputs::RelatedInputs;
 use aftermath_core::points::{Action, Content, FileChange, Message, Peer, Point, Points, Side};
@@ -402,4 +404,52 @@ fn a_step_is_selected_by_its_name_with_or_without_its_operation() {
             .selects("POST /rpc#charge to bank1")
     };
     assert!(selects("POST /rpc to bank1") && selects("#charge") && !selects("#refund"));
+}
+
+/// The plan for a worker that makes these calls for each order.
+fn plan_of_calls(calls: &[&str]) -> CaseSweepPlan {
+    let mut run = Run::default();
+    for order in 0..4 {
+        run.call(("BLPOP orders", 100), 50 * MILLISECOND, (order, 0));
+        for name in calls {
+            run.call((name, 50), 0, (order, 0));
+        }
+    }
+    planned(&run.points, &default_scope())
+}
+
+const CHECKOUT: [&str; 6] =
+    ["SET", "SELECT users", "BEGIN", "INSERT orders", "COMMIT", "UPDATE points"];
+
+fn shard_of(plan: &CaseSweepPlan, shard: (usize, usize)) -> SingleRuns {
+    single_runs(plan, &ProgramSweepOptions { shard, ..ProgramSweepOptions::default() })
+}
+
+#[test]
+fn the_first_pass_begins_with_a_crash_at_the_commit_and_has_no_reads() {
+    let runs = shard_of(&plan_of_calls(&CHECKOUT), (0, 1)).first_pass;
+    let first = &runs[0].faults[0];
+    assert_eq!((first.kind, &*first.step), (SweptFaultKind::Crash, "COMMIT to db1"));
+    let steps: BTreeSet<&str> = runs.iter().map(|run| &*run.faults[0].step).collect();
+    let expected = [
+        "BLPOP orders to db1",
+        "reply to BLPOP orders from db1",
+        "COMMIT to db1",
+        "UPDATE points to db1",
+    ];
+    assert_eq!(steps, expected.into());
+}
+
+#[test]
+fn shards_have_every_run_once_and_each_has_every_kind_in_its_first_pass() {
+    let plan = plan_of_calls(&CHECKOUT);
+    let mut strata = Vec::new();
+    for shard in 0..2 {
+        let SingleRuns { first_pass, others } = shard_of(&plan, (shard, 2));
+        let kinds: BTreeSet<_> = first_pass.iter().map(|run| run.faults[0].kind).collect();
+        assert_eq!(kinds, [SweptFaultKind::Crash, SweptFaultKind::LostReply].into());
+        strata.extend(first_pass.iter().chain(&others).map(|run| run.stratum as usize));
+    }
+    strata.sort_unstable();
+    assert_eq!(strata, Vec::from_iter(1..=plan.trials.len()));
 }

@@ -24,7 +24,10 @@ pub fn merge(trials: Vec<SweptFault>, points: &[Point]) -> Vec<SweptFault> {
         };
         let place = *places.entry((trial.kind, origin)).or_insert(merged.len());
         match merged.get_mut(place) {
-            Some(twin) => twin.stands_for.push(trial.cell()),
+            Some(twin) => {
+                twin.stands_for.push(trial.cell());
+                twin.impact = twin.impact.min(trial.impact);
+            }
             None => merged.push(trial),
         }
     }

@@ -228,6 +228,7 @@ fn program_steps() -> ProgramSteps {
             not_tried: vec![text()],
             shared: 1,
             has_second_faults: true,
+            unsurveyed_timers: 1,
         }),
         trial: vec![TriedStep { role: text(), step: text(), fault: text() }],
         stands_for: vec![TriedStep { role: text(), step: text(), fault: text() }],

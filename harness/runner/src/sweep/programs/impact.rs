@@ -1,0 +1,128 @@
+//! Guesses from its name how much a call changes. The guess orders the runs of a sweep, and never
+//! leaves one out: a `SELECT` can call a function that writes.
+
+use aftermath_core::points::{Action, DISCONNECT, FileChange, Message, Point};
+use aftermath_judge::steps::Roles;
+
+/// The commands of SQL, Redis and HTTP that only read.
+pub const READS: [&str; 16] = [
+    "SELECT",
+    "GET",
+    "MGET",
+    "EXISTS",
+    "HGET",
+    "HMGET",
+    "HGETALL",
+    "HEXISTS",
+    "SISMEMBER",
+    "SMEMBERS",
+    "SCARD",
+    "LLEN",
+    "LRANGE",
+    "ZCARD",
+    "ZRANGE",
+    "ZSCORE",
+];
+
+/// The commands that only set up or test a connection or a transaction.
+const SETTINGS: [&str; 19] = [
+    "connect",
+    "ping",
+    "AUTH",
+    "BEGIN",
+    "CLIENT",
+    "DEALLOCATE",
+    "EHLO",
+    "HELLO",
+    "MAIL",
+    "MULTI",
+    "PING",
+    "QUIT",
+    "RCPT",
+    "RELEASE",
+    "SAVEPOINT",
+    "SHOW",
+    "START",
+    "USE",
+    DISCONNECT,
+];
+
+/// What a call probably does. Most bugs show at the first kinds.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub enum CallImpact {
+    /// It commits a transaction, syncs or renames a file, or calls a third party.
+    Commits,
+    /// It answers, or changes something outside a transaction.
+    Changes,
+    /// It writes within an SQL transaction.
+    Uncommitted,
+    /// It reads, receives or sets something up.
+    None,
+}
+
+impl CallImpact {
+    /// The impact of the point with this index.
+    pub fn of(points: &[Point], index: usize, roles: &Roles) -> CallImpact {
+        let point = &points[index];
+        if !changes_something(point) {
+            return CallImpact::None;
+        }
+        let is_durable =
+            matches!(point.action, Action::File(FileChange::Sync | FileChange::Rename, _));
+        let is_to_third_party = host_of(point).is_some_and(|it| roles.is_stand_in(roles.role(it)));
+        if is_durable || is_to_third_party || commands(point).any(is_commit) {
+            CallImpact::Commits
+        } else if is_in_transaction(&points[..=index]) {
+            CallImpact::Uncommitted
+        } else {
+            CallImpact::Changes
+        }
+    }
+}
+
+/// Whether a call probably changes something that outlives its connection.
+pub fn changes_something(point: &Point) -> bool {
+    // `SET` without a key is that of SQL.
+    let is_idle = |command: &str| {
+        command == "SET" || READS.contains(&verb(command)) || SETTINGS.contains(&verb(command))
+    };
+    match &point.action {
+        Action::Send(Message::Named(_)) => !commands(point).all(is_idle),
+        Action::Send(Message::Sized(_)) | Action::Answer(_) => true,
+        Action::File(change, _) => *change != FileChange::Lock,
+        Action::Receive(_) | Action::Reply(..) | Action::Log(_) => false,
+    }
+}
+
+/// Whether the last of these points follows a `BEGIN` to the same server that nothing has ended.
+fn is_in_transaction(points: &[Point]) -> bool {
+    let last = &points[points.len() - 1];
+    let own = points.iter().filter(|it| it.node == last.node && host_of(it) == host_of(last));
+    for command in own.flat_map(commands).rev() {
+        if is_commit(command) || command == "ROLLBACK" {
+            return false;
+        }
+        if matches!(verb(command), "BEGIN" | "START") {
+            return true;
+        }
+    }
+    false
+}
+
+/// The commands that a point sends, such as "BEGIN" and "INSERT orders".
+fn commands(point: &Point) -> impl DoubleEndedIterator<Item = &str> {
+    let names = if let Action::Send(Message::Named(names)) = &point.action { names } else { "" };
+    names.split_terminator(',').map(str::trim)
+}
+
+fn verb(command: &str) -> &str {
+    command.split(' ').next().unwrap_or(command)
+}
+
+fn is_commit(command: &str) -> bool {
+    matches!(verb(command), "COMMIT" | "END" | "EndTxn")
+}
+
+fn host_of(point: &Point) -> Option<&str> {
+    Some(&point.peer.as_ref()?.host)
+}
