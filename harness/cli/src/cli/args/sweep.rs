@@ -1,11 +1,12 @@
 //! The options and the help of `aftermath sweep`.
 
 use super::shared::{Cases, DETERMINISTIC, Demand, Format, Strategies};
-use crate::cli::values::{at_least_one, jobs, one_seed, shard, swept_faults};
+use crate::cli::values::{at_least_one, jobs, one_seed, shard, swept_faults, time_limit};
 use crate::records::Shard;
 use aftermath_systems::options::{parse_duration, parse_percent};
 use std::num::NonZeroUsize;
 use std::path::PathBuf;
+use std::time::Duration;
 
 #[derive(clap::Args, Debug)]
 #[command(after_help = AFTER_HELP)]
@@ -72,6 +73,15 @@ pub struct SweepArgs {
     /// Maximum number of points per case, strategy and kind of failure, every kind first; default: all
     #[arg(long, value_name = "N", conflicts_with = "second", value_parser = at_least_one)]
     pub limit: Option<NonZeroUsize>,
+    /// Start no run with a fault after this time, for an application or a cluster: 90s, 10m, 2h
+    #[arg(long, value_name = "TIME", value_parser = time_limit)]
+    pub time_limit: Option<Duration>,
+    /// Start no such run after this much CPU time, which counts the tested programs too
+    #[arg(long, value_name = "TIME", value_parser = time_limit)]
+    pub cpu_limit: Option<Duration>,
+    /// Stop the sweep of an application or a cluster after the first broken run
+    #[arg(long)]
+    pub fail_fast: bool,
     /// Share of a strategy's runs that are rerun from start to end to confirm their verdict
     #[arg(long, value_name = "SHARE", default_value = "1%", value_parser = parse_percent)]
     pub audit: u32,

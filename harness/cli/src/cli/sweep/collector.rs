@@ -1,11 +1,12 @@
 //! Takes the runs of a sweep of real programs as they end: it writes the scenario that repeats each,
-//! and prints each new kind of harm at once.
+//! prints each new kind of harm at once, and stops the sweep at its limits.
 
 use super::watch::SweepWatch;
 use super::{Request, write_scenario};
+use crate::cli::cpu_time;
 use crate::cli::folder::Folder;
 use crate::cli::output::UsageError;
-use aftermath_record::record::Record;
+use aftermath_record::record::{Record, Status};
 use aftermath_record::words::{clean, step_run};
 use aftermath_runner::judge::record::{demand_of, path_word, quote};
 use aftermath_runner::sweep::programs::{ProgramSweep, SweepObserver, SweepPhase, SweptProgramRun};
@@ -25,6 +26,8 @@ pub struct CollectedRuns {
     pub records: BTreeMap<(usize, u32), Record>,
     /// The first scenario that could not be written.
     pub error: Option<UsageError>,
+    /// The option that has stopped the sweep.
+    pub stopped_by: Option<&'static str>,
     /// The harms that have been printed, each with the index of its case.
     announced: BTreeSet<(usize, String)>,
 }
@@ -102,10 +105,21 @@ impl SweepObserver for RunCollector<'_> {
             self.watch.count_run();
             self.announce(case, &record, &mut collected);
         }
+        if self.request.args.fail_fast && record.status == Status::Broken {
+            collected.stopped_by.get_or_insert("--fail-fast");
+        }
         collected.records.insert((case, stratum), record);
     }
 
     fn must_stop(&self) -> bool {
-        self.collected().error.is_some()
+        let args = self.request.args;
+        let mut collected = self.collected();
+        if args.time_limit.is_some_and(|limit| self.watch.bar.elapsed() >= limit) {
+            collected.stopped_by.get_or_insert("--time-limit");
+        }
+        if args.cpu_limit.is_some_and(|limit| cpu_time::used() >= Some(limit)) {
+            collected.stopped_by.get_or_insert("--cpu-limit");
+        }
+        collected.error.is_some() || collected.stopped_by.is_some()
     }
 }

@@ -129,6 +129,9 @@ fn option_of_clusters(args: &SweepArgs) -> Option<String> {
         ("--pause", args.pause_ns.is_some()),
         ("--every-point", args.every_point),
         ("--keep-faults", args.keep_faults),
+        ("--time-limit", args.time_limit.is_some()),
+        ("--cpu-limit", args.cpu_limit.is_some()),
+        ("--fail-fast", args.fail_fast),
     ];
     let option = options.into_iter().find(|(_, is_given)| *is_given);
     let fault = kinds.find(|name| FAULTS_OF_CLUSTERS.contains(name));

@@ -17,7 +17,9 @@ use aftermath_record::summary::{Report, Row};
 use aftermath_record::words::plural;
 use aftermath_reports::write;
 use aftermath_runner::judge::record::quote;
-use aftermath_runner::sweep::programs::{ProgramSweep, ProgramSweepOptions, SurveyedCase};
+use aftermath_runner::sweep::programs::{
+    ProgramSweep, ProgramSweepOptions, SurveyedCase, SweepPhase,
+};
 use aftermath_scenario::config::AnyCase;
 use aftermath_terminal::table;
 use indicatif::HumanDuration;
@@ -28,7 +30,7 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 const NO_PAIR: &str = "no second fault was injected: it follows only a first fault that has held, \
-    and that --limit, --pairs and --shard leave\n";
+    and that the limits, --pairs and --shard leave\n";
 
 /// A run with a fault takes about this much longer than one without. It has a restart, and may need
 /// a longer wait and further reference runs.
@@ -68,12 +70,29 @@ pub fn sweep(request: &Request) -> Result<Exit, UsageError> {
     for (index, _) in cases.iter().enumerate().filter(|(_, case)| case.lacks_steps()) {
         complain(&no_steps(args, sweep.case_name(index)));
     }
-    if cut_in.is_some() {
-        let done = records.len();
-        complain(&format!("interrupted: {done} runs were written to {}\n", args.out.display()));
-        return Ok(Exit::Interrupted);
+    if let Some(phase) = cut_in {
+        let opening = match collected.stopped_by {
+            Some(option) if !stop.load(Ordering::SeqCst) => format!("stopped by {option}"),
+            _ => "interrupted".to_string(),
+        };
+        complain(&format!("{opening} {}\n", how_far(phase, &cases, records.len() - cases.len())));
+        if stop.load(Ordering::SeqCst) {
+            return Ok(Exit::Interrupted);
+        }
     }
-    Ok(output.exit(exit(args, &report)))
+    Ok(output.exit(exit(args, &report, cut_in.is_some())))
+}
+
+/// Says where a sweep was cut short, after `done` runs with faults.
+fn how_far(phase: SweepPhase, cases: &[SurveyedCase], done: usize) -> String {
+    let first_pass: usize = cases.iter().map(|case| case.first_pass_runs).sum();
+    if phase == SweepPhase::FirstPass {
+        return format!(
+            "in the first pass, after {done} of its {}",
+            plural(first_pass as u64, "run")
+        );
+    }
+    format!("after the first pass and {}", plural((done - first_pass) as u64, "further run"))
 }
 
 fn options(request: &Request) -> Result<ProgramSweepOptions, String> {
@@ -157,7 +176,7 @@ fn no_steps(args: &SweepArgs, case: &str) -> String {
     format!("nothing ran in case {}: {why}\n", quote(case))
 }
 
-fn exit(args: &SweepArgs, report: &Report) -> Exit {
+fn exit(args: &SweepArgs, report: &Report, is_cut_short: bool) -> Exit {
     let tables = Vec::from_iter(report.rows.iter().filter_map(Row::step_table));
     let has_no_pair = args.second && tables.iter().all(|table| table.pairs.is_empty());
     if has_no_pair {
@@ -169,6 +188,12 @@ fn exit(args: &SweepArgs, report: &Report) -> Exit {
         Some(SweepOutcome::Untested) | None => Exit::NothingRan,
         // A part of a sweep passes if its own runs have held, provided that it has any.
         Some(SweepOutcome::HeldSoFar | SweepOutcome::Held) => {
+            if is_cut_short && tables.iter().any(|table| table.runs() == 0) {
+                complain(
+                    "nothing ran: the limit came before the first fault of a case; raise it\n",
+                );
+                return Exit::NothingRan;
+            }
             if tables.iter().all(|table| table.runs() == 0) {
                 complain("nothing ran: this shard has no run; use fewer shards\n");
                 return Exit::NothingRan;
