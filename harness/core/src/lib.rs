@@ -10,6 +10,7 @@ pub mod capabilities;
 pub mod claims;
 pub mod cluster;
 pub mod computing;
+pub mod dependencies;
 pub mod faults;
 pub mod final_phase;
 pub mod finding;

@@ -1,4 +1,5 @@
-//! Tells the supervisor which files the programs use, so that a finding can be sent with them.
+//! Tells the supervisor which files the programs use, so that a finding can be sent with them, and
+//! a sweep can tell whether they have changed.
 //!
 //! Most calls that only look at a file go to the kernel without a stop. A run that lists its files
 //! stops them too. Such an extra stop reaches no handler, so the run stays the same.
@@ -50,11 +51,19 @@ impl World {
             return false;
         }
         let call = self.call_of(id);
-        if !takes_path(call.number) {
+        let makes_link = [SYS_symlink, SYS_symlinkat].contains(&call.number);
+        if !takes_path(call.number) && !makes_link {
             return false;
         }
         let origin = self.processes[&call.process].origin;
-        if matches!(origin, Origin::Program | Origin::Script) {
+        let is_tested = matches!(origin, Origin::Program | Origin::Script);
+        if makes_link {
+            if is_tested && let Some(target) = path_at(&call, AT_FDCWD, 0) {
+                self.supervisor.link_to(call.host, target);
+            }
+            return false;
+        }
+        if is_tested {
             let is_by_name = BY_NAME.contains(&call.number);
             let index = usize::from(!is_by_name);
             let folder = if is_by_name { AT_FDCWD } else { call.int(0) };

@@ -17,6 +17,7 @@
 //! | `images/` | nodes and servers from container images, and their cache |
 //! | `mistakes` | the errors for an application that cannot be judged |
 //! | `machine` | the errors on a machine that cannot sweep |
+//! | `resuming` | sweeps that are cut short, and go on unless the program has changed |
 //! | `saved_runs` | real runs that are saved, and judged again without processes |
 //! | `orders` | the four designs of `scenarios/applications/orders` |
 
@@ -34,6 +35,7 @@ mod races;
 mod recipe;
 mod recovery_times;
 mod refusals;
+mod resuming;
 #[cfg(feature = "saved-runs")]
 mod saved_runs;
 mod template;

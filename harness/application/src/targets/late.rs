@@ -9,6 +9,7 @@ use aftermath_core::points::Point;
 use aftermath_core::workload::Recorded;
 use aftermath_judge::steps::{Roles, Steps, is_work};
 use aftermath_systems::protocol::{MILLISECOND, Nanos, SECOND};
+use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 
 /// The late steps within this time belong to one timer, ns.
@@ -24,7 +25,7 @@ const AT_ONCE_NS: Nanos = 50 * MILLISECOND;
 const MARGIN_NS: Nanos = 500 * MILLISECOND;
 
 /// How the load is changed so that it meets a step which comes late.
-#[derive(Clone, Copy, Default, PartialEq, Eq, Debug)]
+#[derive(Clone, Copy, Default, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct LoadTiming {
     /// All inputs come this much later, ns.
     pub delay_ns: Nanos,

@@ -120,9 +120,14 @@ impl RealRuns {
         if let Some(folder) = self.folder(subject, id)
             && let Err(error) = write(&folder)
         {
-            let message = format!("cannot write to {}: {error}", folder.display());
-            self.state().unwritten.get_or_insert(message);
+            self.note_unwritten(&folder, &error);
         }
+    }
+
+    /// Keeps the first error in writing to a folder, for [`RealRuns::errors`].
+    pub(crate) fn note_unwritten(&self, folder: &Path, error: &io::Error) {
+        let message = format!("cannot write to {}: {error}", folder.display());
+        self.state().unwritten.get_or_insert(message);
     }
 
     /// Makes a run and writes its files. Returns `None` if its case cannot be set up, which gets no

@@ -73,7 +73,8 @@ pub struct SweepArgs {
     /// Maximum number of points per case, strategy and kind of failure, every kind first; default: all
     #[arg(long, value_name = "N", conflicts_with = "second", value_parser = at_least_one)]
     pub limit: Option<NonZeroUsize>,
-    /// Start no run with a fault after this time, for an application or a cluster: 90s, 10m, 2h
+    /// Start no run with a fault after this time, for an application or a cluster: 90s, 10m, 2h; the
+    /// same command resumes later
     #[arg(long, value_name = "TIME", value_parser = time_limit)]
     pub time_limit: Option<Duration>,
     /// Start no such run after this much CPU time, which counts the tested programs too

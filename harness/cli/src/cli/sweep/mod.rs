@@ -6,6 +6,7 @@
 //! `aftermath_runner::sweep` and `aftermath_streams::sweep`.
 
 mod collector;
+mod messages;
 mod programs;
 mod service;
 mod strategies;

@@ -8,6 +8,7 @@
 //! | `mounts` | the file system that a host sees |
 //! | `origin` | the paths of the sender of an archive |
 //! | `disk_copies` | the disks of the nodes, for an archive |
+//! | `dependencies` | what a run has used of the machine, so that a sweep can be resumed |
 //! | `environment` | the variables that its commands get |
 //! | `prepared` | the cache of the data folders with which servers start |
 //! | `images` | the images of a run, and the volumes that they share |
@@ -17,6 +18,7 @@
 //! | `stop` | a run that stops at an instant, and stays for inspection |
 
 pub mod bundles;
+pub mod dependencies;
 pub mod disk_copies;
 pub mod environment;
 pub mod exchange;
@@ -73,7 +75,11 @@ pub fn probe() -> Result<()> {
 /// Makes one run.
 pub fn run(spec: &ClusterSpec, plan: &WorkloadPlan) -> Result<Recorded> {
     let begun = Instant::now();
-    let Response { recorded, busy, .. } = respond(spec, plan, Purpose::Workload)?;
+    let response = respond(spec, plan, Purpose::Workload);
+    if !oversight::are_runs_abandoned() {
+        dependencies::add_settings(spec, response.is_ok());
+    }
+    let Response { recorded, busy, .. } = response?;
     if spec.deterministic {
         return Ok(recorded);
     }
@@ -101,6 +107,7 @@ pub(super) fn respond(
 ) -> Result<Response> {
     let guard = launch(&Request::Run(Box::new(spec.clone()), Box::new(plan.clone()), purpose))?;
     oversight::count_ended_run();
+    dependencies::add_files(guard.folder());
     let response = exchange::read_response(guard.folder());
     response.map_err(|error| Error::Harness(format!("cannot read the result of the run: {error}")))
 }
@@ -114,6 +121,7 @@ fn prepare_folder(request: &Request) -> Result<Guard> {
     let guard = Guard::start(&std::env::temp_dir()).map_err(cannot_start)?;
     exchange::write_request(guard.folder(), request).map_err(cannot_start)?;
     if let Request::Run(spec, plan, purpose) = request {
+        dependencies::request(guard.folder()).map_err(cannot_start)?;
         images::link(spec, guard.folder()).map_err(cannot_start)?;
         provide_data(spec, plan, guard.folder())?;
         if !matches!(purpose, Purpose::Snapshot { .. }) {
@@ -206,6 +214,7 @@ fn prepare(
     };
     let request = Request::Run(Box::new(maker.clone()), Box::new(plan), purpose);
     let guard = launch(&request).map_err(io::Error::other)?;
+    dependencies::add_files(guard.folder());
     let recorded = exchange::read_response(guard.folder())?.recorded;
     match recorded.impossible {
         Some(why) => Err(io::Error::other(why)),

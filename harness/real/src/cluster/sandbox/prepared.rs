@@ -30,7 +30,7 @@ static MAKING: Mutex<()> = Mutex::new(());
 
 /// The entry of the cache for one role.
 pub struct Entry {
-    folder: PathBuf,
+    pub folder: PathBuf,
     /// A cluster of one node, whose `setup` is the script that makes the entry.
     pub maker: ClusterSpec,
 }

@@ -139,8 +139,11 @@ fn key(spec: &ClusterSpec) -> io::Result<u64> {
 
 /// The sources of the bind mounts of the roles in a snapshot.
 fn bind_mounts(spec: &ClusterSpec) -> Vec<&String> {
-    let kept = spec.roles.iter().filter(|role| keeps(spec, role));
-    let volumes = kept.filter_map(Role::unpacked).flat_map(|image| &image.volumes);
+    bind_mounts_of(spec.roles.iter().filter(|role| keeps(spec, role)))
+}
+
+pub fn bind_mounts_of<'a>(roles: impl Iterator<Item = &'a Role>) -> Vec<&'a String> {
+    let volumes = roles.filter_map(Role::unpacked).flat_map(|image| &image.volumes);
     let sources = volumes.filter_map(|volume| match &volume.source {
         VolumeSource::Bind(source) => Some(source),
         VolumeSource::Own | VolumeSource::Shared(_) => None,
@@ -149,7 +152,7 @@ fn bind_mounts(spec: &ClusterSpec) -> Vec<&String> {
 }
 
 /// A command looks at each bind mount once, so that all its runs start from the same snapshot.
-fn hash_of_files(path: &Path) -> io::Result<u64> {
+pub fn hash_of_files(path: &Path) -> io::Result<u64> {
     static KNOWN: Mutex<BTreeMap<Box<Path>, u64>> = Mutex::new(BTreeMap::new());
     let mut known = KNOWN.lock().expect("no thread has panicked");
     if !known.contains_key(path) {

@@ -1,6 +1,6 @@
 //! Writes down what a run uses of this machine: its variables, and the files that its programs name.
 
-use crate::cluster::sandbox::{environment, layout};
+use crate::cluster::sandbox::{dependencies, environment, layout};
 use aftermath_core::cluster::ClusterSpec;
 use aftermath_core::finding::{Access, FILE_USES_FILE, FileUse, SURROUNDINGS_FILE, Surroundings};
 use aftermath_core::image::{Volume, VolumeSource};
@@ -13,7 +13,10 @@ use std::path::{Path, PathBuf};
 const REPLACED: [&str; 5] = ["/dev", "/proc", "/sys", "/etc/hosts", "/etc/resolv.conf"];
 
 pub struct Footprint {
-    folder: PathBuf,
+    /// The folder of the archive; `None` if the files are listed as the dependencies of a sweep.
+    folder: Option<PathBuf>,
+    /// Whether the programs may have used further files.
+    is_partial: bool,
     surroundings: Surroundings,
     /// The `private` folders of all roles.
     private: Vec<String>,
@@ -25,8 +28,13 @@ pub struct Footprint {
 impl Footprint {
     /// `None` unless the run is asked for its footprint.
     pub fn of(spec: &ClusterSpec) -> Option<Footprint> {
+        let folder = spec.archiving.footprint.clone();
+        if folder.is_none() && !Path::new(dependencies::LIST_FILES).exists() {
+            return None;
+        }
         let mut footprint = Footprint {
-            folder: spec.archiving.footprint.clone()?,
+            folder,
+            is_partial: false,
             surroundings: Surroundings {
                 here: spec.folder.clone(),
                 variables: environment::inherited(spec),
@@ -62,6 +70,19 @@ impl Footprint {
         // JSON has no form for other paths.
         if path.to_str().is_some() {
             self.uses.insert(FileUse { path, access });
+        } else {
+            self.is_partial = true;
+        }
+    }
+
+    /// Notes the target of a new symbolic link. A path through that link looks like the host's own.
+    pub fn add_link(&mut self, host: Option<usize>, target: PathBuf) {
+        let is_in_image = matches!(host.and_then(|host| self.volumes.get(host)), Some(Some(_)));
+        let is_of_machine =
+            target.starts_with(layout::inside(layout::HERE)) || !self.is_of_host(&target);
+        if self.folder.is_none() && is_of_machine && !is_in_image {
+            self.is_partial |= !target.is_file();
+            self.add(host, target, Access::Read);
         }
     }
 
@@ -75,13 +96,19 @@ impl Footprint {
 
     /// The files are added to those of earlier runs, such as the one that has prepared the data.
     pub fn write(&self) -> io::Result<()> {
-        fs::write(self.folder.join(SURROUNDINGS_FILE), serde_json::to_vec(&self.surroundings)?)?;
+        let Some(folder) = &self.folder else {
+            if !self.is_partial {
+                fs::write(dependencies::USED_FILES, serde_json::to_vec(&self.uses)?)?;
+            }
+            return Ok(());
+        };
+        fs::write(folder.join(SURROUNDINGS_FILE), serde_json::to_vec(&self.surroundings)?)?;
         let mut lines = Vec::new();
         for file_use in &self.uses {
             serde_json::to_writer(&mut lines, file_use)?;
             lines.push(b'\n');
         }
-        let path = self.folder.join(FILE_USES_FILE);
+        let path = folder.join(FILE_USES_FILE);
         File::options().create(true).append(true).open(path)?.write_all(&lines)
     }
 }

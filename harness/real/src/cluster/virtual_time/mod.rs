@@ -11,7 +11,7 @@
 //! | `no_simulator` | stands in for it on platforms other than x86_64 and aarch64 with glibc |
 //! | `points/` | names what the nodes do, and finds the point that a fault waits for |
 //! | `delays` | finds the call or the message that a stall or a delay hits |
-//! | `footprint` | lists the variables and files that a run uses, for an archive |
+//! | `footprint` | lists the variables and files that a run uses, for an archive or a sweep |
 //! | `usage` | says whose CPU time is measured or charged |
 //! | `orders` | what the controller and the agents ask of the simulator |
 

@@ -285,6 +285,12 @@ impl Supervisor for Faults {
         self.footprint.is_some()
     }
 
+    fn link_to(&mut self, host: Option<usize>, target: PathBuf) {
+        if let Some(footprint) = &self.footprint {
+            footprint.borrow_mut().add_link(host, target);
+        }
+    }
+
     fn use_file(&mut self, host: Option<usize>, path: PathBuf, access: Access) {
         if let Some(footprint) = &self.footprint {
             footprint.borrow_mut().add(host, path, access);

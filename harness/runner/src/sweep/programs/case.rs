@@ -78,6 +78,11 @@ pub struct CaseSurvey {
 }
 
 impl CaseSurvey {
+    /// The hash of the system calls of the first run.
+    pub fn trace_hash(&self) -> &str {
+        &self.record.trace_hash
+    }
+
     /// Whether the run without faults has held, and has no step to try.
     pub fn lacks_steps(&self) -> bool {
         self.record.status == Status::Held && self.plan.trials.is_empty() && self.timers.is_empty()
@@ -293,6 +298,13 @@ impl<'a> CaseSweep<'a> {
         let seeds = self.seed..self.seed.saturating_add(1);
         let heading = Heading { about: "", seeds, expect: &Expect::default(), directory };
         write_service(&heading, &self.case_with(trials).config)
+    }
+
+    /// Whether the steps of these faults name a secret, so that no file may have them.
+    pub fn names_secret(&self, faults: &[SweptFault]) -> bool {
+        let secrets = self.subject(&self.case).secrets();
+        let json = serde_json::to_string(faults).expect("a fault is plain data");
+        secrets.mask(&json) != json
     }
 
     /// Whether a trial gets second faults if it holds. A crash at a reply leaves what one at its

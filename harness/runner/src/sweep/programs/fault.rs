@@ -6,10 +6,11 @@ use aftermath_core::faults::Keeps;
 use aftermath_core::points::{Point, without_operation};
 use aftermath_record::program_steps::TriedStep;
 use aftermath_systems::protocol::Nanos;
+use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 
 /// A fault that a sweep can inject at a step.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
 pub enum SweptFaultKind {
     Crash,
     LostReply,
@@ -93,7 +94,7 @@ impl SweepScope {
 }
 
 /// One fault at one point.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct SweptFault {
     pub kind: SweptFaultKind,
     pub point: Point,
@@ -124,7 +125,7 @@ impl SweptFault {
 }
 
 /// How a fault differs from the usual one of its kind.
-#[derive(Clone, PartialEq, Eq, Debug)]
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum FaultForm {
     Usual,
     /// An error reply comes after the call has taken effect.

@@ -3,6 +3,7 @@
 
 use aftermath_core::points::{Action, DISCONNECT, FileChange, Message, Point};
 use aftermath_judge::steps::Roles;
+use serde::{Deserialize, Serialize};
 
 /// The commands of SQL, Redis and HTTP that only read.
 pub const READS: [&str; 16] = [
@@ -48,7 +49,7 @@ const SETTINGS: [&str; 19] = [
 ];
 
 /// What a call probably does. Most bugs show at the first kinds.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
 pub enum CallImpact {
     /// It commits a transaction, syncs or renames a file, or calls a third party.
     Commits,

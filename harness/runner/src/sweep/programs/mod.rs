@@ -16,6 +16,7 @@
 //! | Which planned runs does this command make? | `share` |
 //! | Which come first? | `order`, with `impact` |
 //! | How is one run made? | `case` |
+//! | When is a run of an earlier command reused? | `journal` |
 //!
 //! What only an application has comes from [`aftermath_application::targets`]: the inputs that can
 //! race, and the steps that come after the inputs.
@@ -24,6 +25,7 @@ mod case;
 mod choice;
 mod fault;
 mod impact;
+mod journal;
 mod not_tried;
 mod order;
 mod plan;
@@ -37,16 +39,26 @@ mod twins;
 
 use crate::explore::interrupt::INTERRUPTED;
 use crate::explore::real_runs::RealRuns;
+use aftermath_core::dependencies::{self, Dependencies};
+use aftermath_core::finding::{Access, FileUse};
+use aftermath_core::hash::TraceHash;
+use aftermath_judge::record::demand_of;
 use aftermath_judge::threads::{in_order, part};
 use aftermath_record::record::{Record, Status};
 use aftermath_scenario::config::{Scenario, ServiceCase};
 use case::{CaseSurvey, CaseSweep};
 use fault::SweptFault;
+pub use journal::Resumption;
+use journal::{EarlierSweep, FinishedRun, SweepJournal};
+use plan::CaseSweepPlan;
 use settings::CaseSweepSettings;
 pub use settings::ProgramSweepOptions;
-use share::{PlannedRun, pair_runs, single_runs};
+use share::{PlannedRun, SingleRuns, pair_runs, single_runs};
 use std::collections::BTreeMap;
+use std::hash::{Hash, Hasher};
+use std::io;
 use std::path::{Path, PathBuf};
+use std::sync::Mutex;
 use std::sync::atomic::Ordering;
 
 /// The sweep of the selected cases of a scenario.
@@ -56,6 +68,13 @@ pub struct ProgramSweep<'a> {
     folders: RealRuns,
     /// The folder of the scenarios that repeat single runs.
     pub points_folder: PathBuf,
+    scenario: &'a Scenario,
+    out: &'a Path,
+    /// The previous sweep in that folder. [`ProgramSweep::resume`] drops it unless it is reused.
+    earlier: EarlierSweep,
+    /// One run of each of its findings. These faults are tried first.
+    earlier_findings: Vec<Record>,
+    journal: Option<Mutex<SweepJournal>>,
 }
 
 /// A case whose first run has been made.
@@ -119,8 +138,14 @@ impl<'a> ProgramSweep<'a> {
         cases: impl IntoIterator<Item = &'a ServiceCase>,
         seed: u64,
         options: ProgramSweepOptions,
-        out: &Path,
+        out: &'a Path,
     ) -> Result<Self, String> {
+        let cases = Vec::from_iter(cases);
+        // Listing the files of a run would add to the CPU time that it is charged.
+        if cases.iter().filter_map(|case| case.config.cluster()).all(|it| it.computing.is_none()) {
+            *dependencies::of_command() = Some(Dependencies::default());
+        }
+        let earlier = EarlierSweep::read(out);
         let mut sweeps = Vec::new();
         for case in cases {
             let Some(spec) = case.config.cluster() else { continue };
@@ -136,6 +161,11 @@ impl<'a> ProgramSweep<'a> {
             options,
             folders: RealRuns::in_folder(out),
             points_folder: out.join("points"),
+            scenario,
+            out,
+            earlier_findings: earlier.examples(),
+            earlier,
+            journal: None,
         })
     }
 
@@ -155,12 +185,12 @@ impl<'a> ProgramSweep<'a> {
     /// Makes the first run of each case, and plans its faults. Returns `None` after an interruption.
     pub fn survey(&self) -> Option<Vec<SurveyedCase>> {
         let mut surveyed = Vec::new();
-        for case in &self.cases {
+        for (index, case) in self.cases.iter().enumerate() {
             let survey = case.survey(&self.folders);
             if is_interrupted() {
                 return None;
             }
-            let runs = single_runs(&survey.plan, &self.options);
+            let runs = self.single_runs(index, &survey.plan);
             surveyed.push(SurveyedCase {
                 survey,
                 seconds: BTreeMap::new(),
@@ -171,6 +201,62 @@ impl<'a> ProgramSweep<'a> {
         Some(surveyed)
     }
 
+    /// Takes over the runs of the previous sweep in the folder, if it was cut short and nothing has
+    /// changed. With `even_if_complete`, it need not have been cut short.
+    ///
+    /// # Errors
+    /// If the journal of this sweep cannot be written.
+    pub fn resume(
+        &mut self,
+        cases: &mut [SurveyedCase],
+        even_if_complete: bool,
+    ) -> io::Result<Resumption> {
+        let key = self.key(cases);
+        let is_wanted = even_if_complete || !self.earlier.is_complete;
+        let resumption = if is_wanted { self.earlier.resumption(key) } else { Resumption::Fresh };
+        if !matches!(resumption, Resumption::Resumed(_)) {
+            self.earlier = EarlierSweep::default();
+        }
+        for run in &self.earlier.runs {
+            cases[run.case]
+                .seconds
+                .insert(run.record.run.stratum.unwrap_or(0), run.seconds.clone());
+        }
+        self.journal = Some(Mutex::new(SweepJournal::start(self.out, key, &self.earlier)?));
+        Ok(resumption)
+    }
+
+    /// A hash of all that the runs depend on apart from files; `None` if that is not known.
+    fn key(&self, cases: &[SurveyedCase]) -> Option<u64> {
+        let mut hash = TraceHash::default();
+        let dependencies = dependencies::of_command();
+        let used =
+            dependencies.as_ref().filter(|it| it.doubt.is_none() && !it.settings.is_empty())?;
+        let build = FileUse { path: std::env::current_exe().ok()?, access: Access::Executed };
+        (dependencies::stamp(&build), &used.settings, &self.options).hash(&mut hash);
+        (&self.scenario.name, demand_of(self.scenario)).hash(&mut hash);
+        for (sweep, case) in self.cases.iter().zip(cases) {
+            let scenario = sweep.to_toml(&[], &self.points_folder);
+            (sweep.case_name(), scenario, case.survey.trace_hash()).hash(&mut hash);
+        }
+        Some(hash.finish())
+    }
+
+    fn write_journal(&self, write: impl FnOnce(&mut SweepJournal) -> io::Result<()>) {
+        if let Some(journal) = &self.journal
+            && let Err(error) = write(&mut journal.lock().expect("no run panicked"))
+        {
+            self.folders.note_unwritten(self.out, &error);
+        }
+    }
+
+    fn single_runs(&self, index: usize, plan: &CaseSweepPlan) -> SingleRuns {
+        let mut runs = single_runs(plan, &self.options);
+        let own = self.earlier_findings.iter().filter(|it| it.run.case == self.case_name(index));
+        runs.begin_with(&Vec::from_iter(own), plan, &self.options);
+        runs
+    }
+
     /// Makes the runs with faults, `jobs` at once. Returns the phase in which it was cut short, if any.
     pub fn run(
         &self,
@@ -179,6 +265,9 @@ impl<'a> ProgramSweep<'a> {
         observer: &dyn SweepObserver,
     ) -> Option<SweepPhase> {
         self.report_plans(cases, observer);
+        for FinishedRun { case, record, scenario, .. } in self.earlier.runs.iter().cloned() {
+            observer.add(case, SweptProgramRun { record, scenario });
+        }
         for phase in
             [SweepPhase::FirstPass, SweepPhase::Timers, SweepPhase::OtherRuns, SweepPhase::Pairs]
         {
@@ -190,6 +279,7 @@ impl<'a> ProgramSweep<'a> {
                 return Some(phase);
             }
         }
+        self.write_journal(SweepJournal::end);
         None
     }
 
@@ -221,9 +311,9 @@ impl<'a> ProgramSweep<'a> {
         for (index, case) in cases.iter().enumerate() {
             let plan = &case.survey.plan;
             let runs = match phase {
-                SweepPhase::FirstPass => single_runs(plan, &self.options).first_pass,
+                SweepPhase::FirstPass => self.single_runs(index, plan).first_pass,
                 SweepPhase::Timers => Vec::new(),
-                SweepPhase::OtherRuns => single_runs(plan, &self.options).others,
+                SweepPhase::OtherRuns => self.single_runs(index, plan).others,
                 SweepPhase::Pairs => {
                     let most = part(self.options.pairs, index, cases.len());
                     pair_runs(
@@ -234,7 +324,8 @@ impl<'a> ProgramSweep<'a> {
                     )
                 }
             };
-            all.extend(runs.into_iter().map(|run| (index, run)).enumerate());
+            let to_do = runs.into_iter().filter(|run| !case.seconds.contains_key(&run.stratum));
+            all.extend(to_do.map(|run| (index, run)).enumerate());
         }
         all.sort_by_key(|(turn, _)| *turn);
         all.into_iter().map(|(_, run)| run).collect()
@@ -282,7 +373,11 @@ impl<'a> ProgramSweep<'a> {
         }
         let has_held = run.record.status == Status::Held;
         let scenario = (!has_held).then(|| case.to_toml(&faults, &self.points_folder));
-        observer.add(index, SweptProgramRun { record: run.record, scenario });
+        let run = FinishedRun { case: index, record: run.record, scenario, seconds: run.seconds };
+        if !case.names_secret(&run.seconds) {
+            self.write_journal(|journal| journal.add(&run));
+        }
+        observer.add(index, SweptProgramRun { record: run.record, scenario: run.scenario });
         Some(run.seconds)
     }
 

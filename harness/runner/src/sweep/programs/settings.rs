@@ -7,7 +7,7 @@ use aftermath_tables::diagnostic::suggest;
 use std::collections::BTreeSet;
 
 /// What the user has asked of a sweep. Each field is the option of `aftermath sweep` that it names.
-#[derive(Clone, Default)]
+#[derive(Clone, Default, Hash)]
 pub struct ProgramSweepOptions {
     /// `--faults`. If it is empty, the sweep has its default kinds.
     pub faults: Vec<&'static str>,

@@ -5,6 +5,7 @@ use super::order::{is_in_first_pass, likeliest_first};
 use super::plan::CaseSweepPlan;
 use super::settings::ProgramSweepOptions;
 use aftermath_judge::threads::part;
+use aftermath_record::record::Record;
 use std::collections::BTreeMap;
 
 /// A run to make.
@@ -20,6 +21,33 @@ pub struct SingleRuns {
     /// These stay the same when the plan gets its runs at timers.
     pub first_pass: Vec<PlannedRun>,
     pub others: Vec<PlannedRun>,
+}
+
+impl SingleRuns {
+    /// Moves the runs to the front that repeat the fault of one of these records.
+    pub fn begin_with(
+        &mut self,
+        earlier: &[&Record],
+        plan: &CaseSweepPlan,
+        options: &ProgramSweepOptions,
+    ) {
+        let steps = earlier.iter().filter_map(|record| Some(&record.history.as_ref()?.steps));
+        let is_repeat = |run: &PlannedRun| {
+            let fault = &run.faults[0];
+            steps.clone().any(|steps| {
+                steps.trial == [fault.cell()]
+                    && steps.faults.iter().all(|it| it.nth == fault.point.nth)
+            })
+        };
+        let can_move = |run: &PlannedRun| is_settled(run.stratum as usize - 1, plan, options);
+        self.first_pass.extend(self.others.extract_if(.., |run| is_repeat(run) && can_move(run)));
+        self.first_pass.sort_by_key(|run| !is_repeat(run));
+    }
+}
+
+/// Whether this command has the trial with this index regardless of those at timers.
+fn is_settled(index: usize, plan: &CaseSweepPlan, options: &ProgramSweepOptions) -> bool {
+    index < plan.early_trials && options.limit.is_none() && options.shard.1 == 1
 }
 
 pub fn single_runs(plan: &CaseSweepPlan, options: &ProgramSweepOptions) -> SingleRuns {

@@ -1,0 +1,119 @@
+//! What the real runs of this command have used of the machine. A later command may reuse their
+//! verdicts only if all of that is unchanged.
+//!
+//! Every run lists its files, because a recovery may import a module that no other run needs. Files
+//! that a program has looked for in vain count too, and so do the names in a folder that it has listed.
+
+use crate::finding::{Access, FileUse};
+use crate::hash::TraceHash;
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs::{self, Metadata};
+use std::hash::{Hash, Hasher};
+use std::path::Path;
+use std::sync::{Mutex, MutexGuard};
+
+/// Python writes this folder during a run. It checks each file there against its source, and so the
+/// source is a dependency.
+const BYTECODE: &str = "__pycache__";
+
+static OF_COMMAND: Mutex<Option<Dependencies>> = Mutex::new(None);
+
+/// What some runs have used.
+#[derive(Default)]
+pub struct Dependencies {
+    /// Hashes of what is no file that a program names: variables, images and prepared data.
+    pub settings: BTreeSet<u64>,
+    /// The [`stamp`] of each file.
+    pub files: BTreeMap<FileUse, u64>,
+    /// Why these may not be what every run has used.
+    pub doubt: Option<DependencyDoubt>,
+}
+
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub enum DependencyDoubt {
+    /// This file has changed while runs were using it.
+    Changed(FileUse),
+    /// A run has failed, or could not list all of its files.
+    Unlisted,
+}
+
+/// The dependencies of the runs so far. Runs add theirs only after a command has set this to `Some`.
+///
+/// # Panics
+/// If a run has panicked.
+pub fn of_command() -> MutexGuard<'static, Option<Dependencies>> {
+    OF_COMMAND.lock().expect("no run panicked")
+}
+
+impl Dependencies {
+    /// Adds the files of a run that has just ended. `start` describes a file that was written just
+    /// before it began.
+    pub fn add_files(&mut self, uses: Vec<FileUse>, start: &Metadata) {
+        for used in uses {
+            if used.path.iter().any(|part| part == BYTECODE) {
+                continue;
+            }
+            let now = stamp(&used);
+            let has_changed = match self.files.get(&used) {
+                Some(earlier) => *earlier != now,
+                None => has_changed_since(&used, start),
+            };
+            if has_changed {
+                self.doubt.get_or_insert(DependencyDoubt::Changed(used));
+            } else {
+                self.files.insert(used, now);
+            }
+        }
+    }
+}
+
+/// A hash that changes whenever this use of a file could give another result.
+pub fn stamp(FileUse { path, access }: &FileUse) -> u64 {
+    let mut hash = TraceHash::default();
+    fs::read_link(path).ok().hash(&mut hash);
+    match fs::metadata(path) {
+        Err(_) => "missing".hash(&mut hash),
+        Ok(file) if !file.is_dir() => (file.len(), changed_at(&file), inode(&file)).hash(&mut hash),
+        Ok(_) if *access == Access::Looked => "folder".hash(&mut hash),
+        Ok(_) => {
+            let names = fs::read_dir(path).into_iter().flatten().flatten().map(|it| it.file_name());
+            BTreeSet::from_iter(names.filter(|name| name != BYTECODE)).hash(&mut hash);
+        }
+    }
+    hash.finish()
+}
+
+/// Whether a file may have changed between its first use and its first stamp.
+fn has_changed_since(FileUse { path, access }: &FileUse, start: &Metadata) -> bool {
+    let is_newer =
+        |path: &Path| fs::metadata(path).is_ok_and(|it| changed_at(&it) > changed_at(start));
+    // The removal of a file shows in the folder that is left.
+    let Some(existing) = path.ancestors().find(|it| it.exists()) else { return false };
+    if !existing.is_dir() {
+        return is_newer(existing);
+    }
+    let needs_names = existing != path || *access != Access::Looked;
+    needs_names && is_newer(existing) && !is_newer(&existing.join(BYTECODE))
+}
+
+/// Unlike the time of modification, this cannot be set back, as installers do.
+#[cfg(unix)]
+fn changed_at(file: &Metadata) -> (i64, i64) {
+    use std::os::unix::fs::MetadataExt;
+    (file.ctime(), file.ctime_nsec())
+}
+
+#[cfg(unix)]
+fn inode(file: &Metadata) -> u64 {
+    std::os::unix::fs::MetadataExt::ino(file)
+}
+
+#[cfg(not(unix))]
+fn changed_at(file: &Metadata) -> impl Ord + Hash + use<> {
+    file.modified().ok()
+}
+
+#[cfg(not(unix))]
+fn inode(_file: &Metadata) -> u64 {
+    0
+}

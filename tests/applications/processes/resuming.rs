@@ -1,0 +1,92 @@
+//! Sweeps that a limit or a signal cuts short, and that go on unless the program has changed.
+
+use super::project::Project;
+use crate::support::{PROGRAM, Ran, text_of};
+use std::io::{BufRead, BufReader};
+use std::process::Child;
+
+const SWEEP: [&str; 10] = [
+    "sweep",
+    "shop.toml",
+    "--case",
+    "buggy",
+    "--faults",
+    "process-crash",
+    "--step",
+    "POST",
+    "--jobs",
+    "1",
+];
+
+fn sweep(project: &Project, options: &[&str]) -> Ran {
+    project.aftermath(&[&SWEEP, options].concat())
+}
+
+/// Starts the sweep, and returns when it has printed a line with this text.
+fn sweep_until(project: &Project, text: &str) -> Child {
+    let mut child = project.command(PROGRAM).args(SWEEP).spawn().unwrap();
+    let mut lines = BufReader::new(child.stderr.as_mut().unwrap()).lines();
+    assert!(lines.any(|line| line.unwrap().contains(text)), "it never printed {text}");
+    child
+}
+
+/// The shop, which runs these lines only when it restarts.
+fn shop_with_recovery(lines: &str) -> Project {
+    let project = Project::impatient_shop();
+    let start = format!("if os.path.exists('shop.db'):\n    {lines}\nIS_BUGGY =");
+    project.edit("shop.py", "IS_BUGGY =", &start);
+    project.folder.write("recovery.py", "STEPS = 1\n");
+    project
+}
+
+#[test]
+#[ignore = "gate"]
+fn a_killed_sweep_resumes_with_the_records_of_a_whole_one() {
+    let project = Project::impatient_shop();
+    let mut child = sweep_until(&project, "broken: crashed after POST /charges");
+    child.kill().unwrap();
+    child.wait().unwrap();
+    sweep(&project, &[]).exits(1).complains("resuming after");
+    let verdicts = || {
+        Vec::from_iter(
+            project.records().into_iter().map(|it| (it.trace_hash, it.status, it.replay)),
+        )
+    };
+    let resumed = verdicts();
+    assert!(!sweep(&project, &[]).exits(1).stderr.contains("resuming"));
+    assert_eq!(verdicts(), resumed);
+}
+
+#[test]
+#[ignore = "gate"]
+fn an_edit_of_a_module_that_only_a_recovery_imports_discards_the_verdicts() {
+    let project = shop_with_recovery("import recovery");
+    sweep(&project, &["--fail-fast"]).exits(1).complains("in the first pass, after 1 of its");
+    project.edit("recovery.py", "1", "2");
+    let ran = sweep(&project, &["--cpu-limit", "1ms"]).exits(4);
+    ran.complains("recovery.py has changed").complains("no pass");
+    assert!(ran.stdout.contains("Incomplete") && !ran.stdout.contains("held"), "{}", ran.stdout);
+}
+
+mod wide {
+    use super::*;
+
+    #[test]
+    #[ignore = "wide"]
+    fn files_behind_a_link_to_a_folder_are_unknown_so_no_verdict_is_reused() {
+        let project = shop_with_recovery("os.symlink(os.environ['HERE'], 'app')");
+        sweep(&project, &["--fail-fast"]).exits(1);
+        assert!(!text_of(&project.folder.at("aftermath-out/sweep.journal")).contains("\"Run\""));
+    }
+
+    #[test]
+    #[ignore = "wide"]
+    fn sigterm_ends_a_run_that_only_computes_and_leaves_no_verdict_on_it() {
+        let project = shop_with_recovery("sum(range(10**12))");
+        let mut child = sweep_until(&project, "first pass: 0/");
+        let signal = format!("kill -TERM {}", child.id());
+        assert!(project.command("sh").args(["-c", &signal]).status().unwrap().success());
+        assert_eq!(child.wait().unwrap().code(), Some(130));
+        assert_eq!(project.records().len(), 1);
+    }
+}
