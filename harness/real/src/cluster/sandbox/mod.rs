@@ -61,6 +61,12 @@ const OPEN_FILES: u64 = 65_536;
 /// Starts the errors of a sandbox that the machine does not allow.
 const CANNOT: &str = "cannot ";
 
+const DISK_FULL: &str = "the disk of the temporary folder is full; free some space, or set `TMPDIR` \
+    to a folder on another disk";
+
+/// A disk with fewer free blocks counts as full.
+const FREE_BLOCKS_MIN: nix::libc::fsblkcnt_t = 16;
+
 /// The error of a sandbox whose hosts cannot be connected.
 pub const NO_VETH: &str = "the kernel has no veth links; run `sudo modprobe veth`";
 
@@ -112,7 +118,16 @@ pub(super) fn respond(
     response.map_err(|error| Error::Harness(format!("cannot read the result of the run: {error}")))
 }
 
+fn is_disk_full() -> bool {
+    let disk = nix::sys::statvfs::statvfs(&std::env::temp_dir());
+    // A file system without a limit reports no blocks at all.
+    disk.is_ok_and(|it| it.blocks() > 0 && it.blocks_available() < FREE_BLOCKS_MIN)
+}
+
 fn cannot_start(error: io::Error) -> Error {
+    if error.kind() == io::ErrorKind::StorageFull || is_disk_full() {
+        return Error::Harness(DISK_FULL.to_string());
+    }
     Error::Harness(format!("cannot start the sandbox of the run: {error}"))
 }
 
@@ -153,7 +168,12 @@ fn launch(request: &Request) -> Result<Guard> {
         return Err(Error::Harness("the run was interrupted".to_string()));
     }
     let mut guard = prepare_folder(request)?;
-    let Err(end) = start(&mut guard)?.wait_unless(oversight::are_runs_abandoned) else {
+    let ending = start(&mut guard)?.wait_unless(oversight::are_runs_abandoned);
+    // Even a run that has ended well may have lost rows to it.
+    if is_disk_full() {
+        return Err(Error::Harness(DISK_FULL.to_string()));
+    }
+    let Err(end) = ending else {
         return Ok(guard);
     };
     let output = std::fs::read_to_string(guard.folder().join(LOG)).unwrap_or_default();
