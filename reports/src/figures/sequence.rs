@@ -21,6 +21,8 @@ const TIMES: i32 = 84;
 /// The lines of the first and of the last host.
 const FIRST_LANE: i32 = 134;
 const LAST_LANE: i32 = WIDTH - 80;
+/// The line of the last host, if that has labels of its own.
+const LAST_LABELLED_LANE: i32 = WIDTH - 290;
 const ROW: i32 = 26;
 /// The most lines of hosts. Further hosts share the last one.
 const LANES_MAX: usize = 6;
@@ -30,6 +32,8 @@ const INDENT: i32 = 14;
 /// The vertical lines: aftermath's client, the nodes whose calls are shown, and their other peers.
 struct Lanes {
     hosts: Vec<String>,
+    /// The position of the last line.
+    last_x: i32,
 }
 
 impl Lanes {
@@ -37,7 +41,14 @@ impl Lanes {
         let nodes = entries.iter().map(|entry| entry.node);
         let peers = entries.iter().filter_map(|entry| entry.kind.peer());
         let clients = peers.clone().filter(|peer| is_client(peer, history)).take(1);
-        Lanes { hosts: distinct(clients.chain(nodes).chain(peers).map(str::to_owned)) }
+        let hosts = distinct(clients.chain(nodes).chain(peers).map(str::to_owned));
+        let mut lanes = Lanes { hosts, last_x: LAST_LANE };
+        // The label of a file or of a fault stands to the right of its node, and needs room there.
+        let mut labelled = entries.iter().filter(|entry| entry.kind.peer().is_none());
+        if labelled.any(|entry| lanes.index(entry.node) + 1 == lanes.count()) {
+            lanes.last_x = LAST_LABELLED_LANE;
+        }
+        lanes
     }
 
     fn count(&self) -> usize {
@@ -45,7 +56,7 @@ impl Lanes {
     }
 
     fn spacing(&self) -> i32 {
-        (LAST_LANE - FIRST_LANE) / (self.count() as i32 - 1).max(1)
+        (self.last_x - FIRST_LANE) / (self.count() as i32 - 1).max(1)
     }
 
     fn index(&self, host: &str) -> usize {
