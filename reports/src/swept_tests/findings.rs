@@ -127,3 +127,30 @@ fn the_findings_of_all_cases_come_before_any_table_and_broken_cases_first() {
         assert!(places.is_sorted(), "{text}");
     }
 }
+
+#[test]
+fn a_loss_comes_before_a_duplicate_at_an_earlier_step() {
+    let records = sweep(&[(CRASH, ACK, kind::DUPLICATED), (CRASH, INSERT, kind::LOST)]);
+    assert_eq!(findings(&records), ["INSERT process-crash", "XACK process-crash"]);
+}
+
+#[test]
+fn a_loss_that_shrinks_from_step_to_step_is_one_finding_with_its_worst_run() {
+    let with_losses = |first: &[&str], second: &[&str]| {
+        let mut records = held_sweep("c");
+        for (request, outputs) in [(ACK, first), (INSERT, second)] {
+            let run = add_run(&mut records, CRASH, request);
+            history(run).application =
+                crate::sample::application("c", 1).history.unwrap().application;
+            for output in outputs {
+                violate(run, kind::LOST, 1, &["7"]);
+                history(run).anomalies.last_mut().unwrap().output = Some((*output).to_owned());
+            }
+        }
+        records
+    };
+    let records = with_losses(&["labels", "comments"], &["comments"]);
+    assert_eq!(findings(&records), ["XACK process-crash; INSERT process-crash"]);
+    assert_says(&terminal(&records), "#1 crashed after XACK orders");
+    assert_eq!(findings(&with_losses(&["labels"], &["comments"])).len(), 2);
+}

@@ -2,7 +2,9 @@
 //!
 //! A bug usually has a *window*: a stretch of the program in which a fault does harm, such as the
 //! calls between an early acknowledgement and the write. Runs are grouped in two steps, and only if
-//! they have the same effects on the same outputs, with the same cause.
+//! they have the same effects on the same outputs, with the same cause. Within a window, the same
+//! effect on only some of those outputs counts too: a request that writes four tables without a
+//! transaction loses three rows at its first gap, and one at its last.
 //!
 //! 1. The runs with one kind of fault at neighbouring positions form a window. A position in
 //!    between at which the program held keeps two windows apart.
@@ -14,14 +16,15 @@
 //! twice.
 
 use super::step_table::{StepOutcome, StepRow, StepTable, column_rank, columns};
+use crate::format::history::kind;
 use crate::format::record::Status;
-use crate::words::step_run::OVERLAP;
+use crate::words::step_run::{OVERLAP, open_reason};
 use aftermath_units::sorting::sort_by_key;
 use std::cmp::Reverse;
 
 /// The runs of a sweep that did not hold for the same reason.
 pub struct Finding<'a> {
-    /// The outcome whose run is shown and replayed: the one at the start of the first window.
+    /// The outcome whose run is shown and replayed: in the first window, the earliest with the worst harm.
     pub example: &'a StepOutcome,
     /// The steps at which it was seen, in the order of the table.
     pub sightings: Vec<Sighting<'a>>,
@@ -51,13 +54,35 @@ impl Finding<'_> {
 }
 
 impl<'a> StepTable<'a> {
-    /// What did not hold: the broken runs, then the stuck ones, then the other inconclusive ones,
-    /// each in the order of the table.
+    /// What did not hold: the broken runs, then the stuck ones, then the other inconclusive ones.
+    /// Among those, the worse harm comes first, and then the order of the table counts.
     pub fn findings(&self) -> Vec<Finding<'a>> {
         let mut findings = findings_of(&self.singles, false);
         findings.extend(findings_of(&self.pairs, true));
-        sort_by_key(&mut findings, |finding| finding.example.ending);
+        sort_by_key(&mut findings, |finding| {
+            (finding.example.ending, Severity::of(finding.example))
+        });
         findings
+    }
+}
+
+/// How bad an effect is, from the worst on.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Severity {
+    Loss,
+    /// Such as a wrong value, or a node that does not recover.
+    Other,
+    Duplicate,
+}
+
+impl Severity {
+    fn of(outcome: &StepOutcome) -> Option<Severity> {
+        let each = outcome.effects.iter().map(|effect| match &*effect.kind {
+            kind::LOST => Severity::Loss,
+            kind::DUPLICATED => Severity::Duplicate,
+            _ => Severity::Other,
+        });
+        each.min()
     }
 }
 
@@ -130,7 +155,7 @@ fn windows(all: Vec<Seen<'_>>) -> Vec<Window<'_>> {
 
 fn are_neighbours(one: &Seen, other: &Seen) -> bool {
     let is_near = is_at_same_position(one, other) || follows(one, other) || follows(other, one);
-    is_near && one.fault == other.fault && has_same_harm(one, other)
+    is_near && one.fault == other.fault && (has_harm_of(one, other) || has_harm_of(other, one))
 }
 
 fn is_at_same_position(one: &Seen, other: &Seen) -> bool {
@@ -165,7 +190,8 @@ fn lies_within(window: &Window, outer: &Window) -> bool {
         others
             .any(|other| if is_same_fault { seen.row == other.row } else { is_beside(seen, other) })
     };
-    has_same_harm(&window[0], &outer[0]) && window.iter().all(is_covered)
+    window.iter().all(|seen| outer.iter().any(|other| has_same_harm(seen, other)))
+        && window.iter().all(is_covered)
 }
 
 fn has_same_harm(one: &Seen, other: &Seen) -> bool {
@@ -175,19 +201,32 @@ fn has_same_harm(one: &Seen, other: &Seen) -> bool {
         && one.outcome.cause == other.outcome.cause
 }
 
+/// Whether `part` has the harm of `whole`, or the same kinds of effect on only some of its outputs.
+fn has_harm_of(part: &Seen, whole: &Seen) -> bool {
+    let (few, all) = (&part.outcome.effects, &whole.outcome.effects);
+    let is_part = few.len() < all.len()
+        && few
+            .iter()
+            .all(|one| all.iter().any(|it| (&it.kind, &it.output) == (&one.kind, &one.output)))
+        && all.iter().all(|one| few.iter().any(|it| it.kind == one.kind))
+        && (part.role, part.outcome.ending) == (whole.role, whole.outcome.ending)
+        && open_reason(&whole.outcome.record).is_none();
+    is_part || has_same_harm(part, whole)
+}
+
 /// Whether a fault lets other work overtake the node. It then shows a race, which is another bug
 /// than a faulty recovery, even if it has the same effect at the same step.
 fn shows_race(fault: &str) -> bool {
     [OVERLAP, "pause"].contains(&fault)
 }
 
-/// The run at which a window begins. If several could, it is the first in the table, and of those
-/// the one with the largest effects.
+/// Of the runs that harm the most outputs, the one at which a window begins. If several could, it is
+/// the first in the table, and of those the one with the largest effects.
 fn start<'w, 'a>(window: &'w Window<'a>) -> &'w Seen<'a> {
     let rank = |seen: &&Seen| {
         let mut others = window.iter().filter(|other| !is_at_same_position(seen, other));
         let is_inside = others.any(|other| follows(seen, other));
-        (is_inside, seen.row, Reverse(seen.outcome.sizes()))
+        (Reverse(seen.outcome.effects.len()), is_inside, seen.row, Reverse(seen.outcome.sizes()))
     };
     window.iter().min_by_key(rank).expect("a window has a run")
 }

@@ -21,6 +21,9 @@ pub const ERROR_REPLY: &str = "error-reply";
 /// The name of the fault that holds one request up while another goes through.
 pub const OVERLAP: &str = "overlap";
 
+/// The start of a reason that says what a power loss has done to a file.
+pub const POSSIBLE_CAUSE: &str = "a possible cause";
+
 /// Whether a fault hits one message. Every other fault hits a node between two of its points.
 pub fn hits_message(fault: &str) -> bool {
     [LOST_REPLY, LOST_REQUEST, ERROR_REPLY, OVERLAP].contains(&fault)
@@ -184,7 +187,8 @@ pub fn finding(record: &Record) -> Option<String> {
     let cause = cause(&history.steps.faults, &history.steps.trial)?;
     let effects = effects(record, history).into_iter().map(|effect| effect.full);
     let meanings = history.application.iter().flat_map(|application| &application.causes);
-    let meanings: String = meanings.map(|meaning| format!("; {meaning}")).collect();
+    let setback = record.reasons.iter().find(|reason| reason.starts_with(POSSIBLE_CAUSE));
+    let meanings: String = meanings.chain(setback).map(|meaning| format!("; {meaning}")).collect();
     Some(format!("{cause}: {}{meanings}", list(effects.collect())))
 }
 

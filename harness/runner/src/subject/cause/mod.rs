@@ -12,6 +12,7 @@ use aftermath_judge::history::shorten;
 use aftermath_record::history::LastError;
 use aftermath_record::record::{Record, Status};
 use aftermath_record::words::seconds;
+use aftermath_record::words::step_run::POSSIBLE_CAUSE;
 use aftermath_scenario::Secrets;
 use error_line::Ending;
 
@@ -46,7 +47,7 @@ pub fn explain(record: &mut Record, run: &Recorded, secrets: &Secrets) {
     }
     for Setback { at_ns, node, change } in likeliest_setbacks(run, &suspects) {
         let at = seconds(*at_ns);
-        record.reasons.push(format!("a possible cause: when {node} lost power at {at}, {change}"));
+        record.reasons.push(format!("{POSSIBLE_CAUSE}: when {node} lost power at {at}, {change}"));
     }
 }
 
