@@ -612,6 +612,7 @@ pub fn application(case: &str, seed: u64) -> Record {
         left_out: Vec::new(),
         downtime: Time::Ns(downtime_ms * MS),
         recovery_time: Time::Ns((downtime_ms + 100) * MS),
+        wrong_columns: Vec::new(),
         period_ns: 50 * MS,
         definition: Vec::new(),
     };

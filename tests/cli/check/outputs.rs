@@ -23,6 +23,7 @@ fn measured(duplicates: [u64; 2]) -> Rows {
             counts: Some(Counts { duplicates, ..Counts::default() }),
             from_resends: 0,
             left_out: Vec::new(),
+            wrong_columns: Vec::new(),
             downtime: Time::Ns(duplicates * 1_000_000_000),
             recovery_time: Time::None,
             period_ns: 1,

@@ -6,7 +6,7 @@ use crate::expect::expectation::omission;
 use crate::expect::stated;
 use crate::measure::timing::{OutputTimes, OutputTiming, as_lower_bound};
 use crate::plan::references::final_rows;
-use crate::rows::differences::RowDifferences;
+use crate::rows::differences::{RowDifferences, differing_columns};
 use crate::rows::wording;
 use aftermath_core::application::cells::{BESIDE, TORN};
 use aftermath_core::application::{self, Row, View};
@@ -42,6 +42,7 @@ impl OutputVerdict {
                 counts: None,
                 from_resends: 0,
                 left_out: Vec::new(),
+                wrong_columns: Vec::new(),
                 downtime: Time::None,
                 recovery_time: Time::None,
                 period_ns: output.period_ns,
@@ -128,6 +129,7 @@ pub fn judge(
         counts: Some(counts),
         from_resends,
         left_out: left_out.into_iter().map(String::from).collect(),
+        wrong_columns: wrong_columns(&differences),
         downtime: longest(&judged.times.iter().map(|times| times.downtime).collect::<Vec<_>>()),
         recovery_time: longest(
             &judged.times.iter().map(|times| times.recovery).collect::<Vec<_>>(),
@@ -136,6 +138,14 @@ pub fn judge(
         ..judged.result
     };
     judged
+}
+
+fn wrong_columns(found: &RowDifferences) -> Vec<String> {
+    let changed =
+        found.wrong.iter().flat_map(|row| differing_columns(&row.observed, &row.expected));
+    let columns = changed.chain(found.links.iter().map(|link| &link.slot.column));
+    let names: BTreeSet<&str> = columns.map(|column| wording::column(column)).collect();
+    names.into_iter().map(String::from).collect()
 }
 
 /// Why an output of a run cannot be compared, if it cannot.

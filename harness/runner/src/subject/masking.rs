@@ -34,6 +34,7 @@ pub fn mask_record(secrets: &Secrets, record: &mut Record) {
             mask_texts(secrets, &mut application.unwatched);
             for output in &mut application.outputs {
                 mask_texts(secrets, &mut output.definition);
+                mask_texts(secrets, &mut output.wrong_columns);
             }
         }
     }

@@ -61,6 +61,9 @@ pub struct Output {
     /// The columns whose values are not compared, because they differ between the reference runs.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub left_out: Vec<String>,
+    /// The columns in which its wrong rows differ.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub wrong_columns: Vec<String>,
     /// The longest time for which a row was overdue and nothing new arrived for its key: 0 if no row
     /// was late, and none if the run has no fault or no time could be measured.
     pub downtime: Time,

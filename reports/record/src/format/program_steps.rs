@@ -28,6 +28,10 @@ pub struct ProgramSteps {
     /// `--second`, in the order of the faults.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub trial: Vec<TriedStep>,
+    /// For such a run that has not held, where each fault came in the program, in words that do not
+    /// depend on its reads: "in POST /orders, after COMMIT of INSERT orders".
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub places: Vec<String>,
     /// The other places in the table at which this fault leaves the same state, and which therefore
     /// have no run of their own.
     #[serde(skip_serializing_if = "Vec::is_empty")]

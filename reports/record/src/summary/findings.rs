@@ -16,9 +16,10 @@
 //! twice.
 
 use super::step_table::{StepOutcome, StepRow, StepTable, column_rank, columns};
+use super::symptom::Symptom;
 use crate::format::history::kind;
 use crate::format::record::Status;
-use crate::words::step_run::{OVERLAP, open_reason};
+use crate::words::step_run::{Effect, OVERLAP, open_reason};
 use aftermath_units::sorting::sort_by_key;
 use std::cmp::Reverse;
 
@@ -42,6 +43,17 @@ pub struct Sighting<'a> {
 }
 
 impl Finding<'_> {
+    /// A name that stays the same as long as its example has the same place and harm:
+    /// "lost-charges-3f2a".
+    pub fn name(&self) -> String {
+        let worst = self.example.effects.iter().min_by_key(|effect| Severity::of(effect));
+        let texts =
+            worst.into_iter().flat_map(|effect| [&effect.kind].into_iter().chain(&effect.output));
+        let tag = Symptom::of(&self.example.record).map(|symptom| symptom.tag());
+        let words = texts.chain(&tag).flat_map(|text| text.split(|c: char| !c.is_alphanumeric()));
+        Vec::from_iter(words.filter(|word| !word.is_empty())).join("-")
+    }
+
     /// The number of its runs.
     pub fn runs(&self) -> u64 {
         self.outcomes.iter().map(|outcome| outcome.runs).sum()
@@ -60,7 +72,7 @@ impl<'a> StepTable<'a> {
         let mut findings = findings_of(&self.singles, false);
         findings.extend(findings_of(&self.pairs, true));
         sort_by_key(&mut findings, |finding| {
-            (finding.example.ending, Severity::of(finding.example))
+            (finding.example.ending, finding.example.effects.iter().map(Severity::of).min())
         });
         findings
     }
@@ -76,13 +88,12 @@ enum Severity {
 }
 
 impl Severity {
-    fn of(outcome: &StepOutcome) -> Option<Severity> {
-        let each = outcome.effects.iter().map(|effect| match &*effect.kind {
+    fn of(effect: &Effect) -> Severity {
+        match &*effect.kind {
             kind::LOST => Severity::Loss,
             kind::DUPLICATED => Severity::Duplicate,
             _ => Severity::Other,
-        });
-        each.min()
+        }
     }
 }
 

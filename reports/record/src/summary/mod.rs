@@ -46,6 +46,7 @@ pub mod setting;
 mod spread;
 pub mod step_table;
 mod swept_runs;
+pub mod symptom;
 pub mod system_runs;
 pub mod timed_crashes;
 mod worst_runs;

@@ -256,6 +256,9 @@ impl<'a> CaseSweep<'a> {
                 let last = list.iter().rfind(|it| it.node == point.node && it.at_ns <= *at_ns);
                 history.steps.points = shown_points(list, last.as_slice());
             }
+            if tried.record.status != Status::Held {
+                history.steps.places = trials.iter().map(|trial| trial.place.clone()).collect();
+            }
             history.steps.misses_recovery = tried.misses_recovery;
             history.steps.second_runs = tried.seconds.len() as u64;
         }

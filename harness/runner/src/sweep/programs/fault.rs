@@ -101,6 +101,8 @@ pub struct SweptFault {
     pub role: String,
     /// The row of the table.
     pub step: String,
+    /// Where it comes in the program, in the words of `place.rs`.
+    pub place: String,
     /// What the node does next if the fault does not come.
     pub before: Option<String>,
     /// Its place among the trials of its step and kind, from 0.

@@ -1,5 +1,5 @@
-//! Guesses from its name how much a call changes. The guess orders the runs of a sweep, and never
-//! leaves one out: a `SELECT` can call a function that writes.
+//! Guesses from its name how much a call changes. The guess orders the runs of a sweep and names
+//! their places. It never leaves a run out: a `SELECT` can call a function that writes.
 
 use aftermath_core::points::{Action, DISCONNECT, FileChange, Message, Point};
 use aftermath_judge::steps::Roles;
@@ -124,6 +124,10 @@ fn is_commit(command: &str) -> bool {
     matches!(verb(command), "COMMIT" | "END" | "EndTxn")
 }
 
-fn host_of(point: &Point) -> Option<&str> {
+pub fn is_lock(point: &Point) -> bool {
+    matches!(point.action, Action::File(FileChange::Lock, _))
+}
+
+pub fn host_of(point: &Point) -> Option<&str> {
     Some(&point.peer.as_ref()?.host)
 }

@@ -15,6 +15,7 @@
 //! | What is left out? | `not_tried` |
 //! | Which planned runs does this command make? | `share` |
 //! | Which come first? | `order`, with `impact` |
+//! | How is the place of a fault named? | `place` |
 //! | How is one run made? | `case` |
 //! | When is a run of an earlier command reused? | `journal` |
 //!
@@ -28,6 +29,7 @@ mod impact;
 mod journal;
 mod not_tried;
 mod order;
+mod place;
 mod plan;
 mod recovery;
 mod settings;

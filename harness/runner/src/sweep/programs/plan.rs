@@ -2,7 +2,8 @@
 
 use super::choice::ChosenPoints;
 use super::fault::{SweepScope, SweptFault, SweptFaultKind};
-use super::survey::{ObservedRun, PointSurvey, is_lock};
+use super::impact::is_lock;
+use super::survey::{ObservedRun, PointSurvey};
 use super::{not_tried, twins};
 use aftermath_application::targets::late::LoadTiming;
 use aftermath_core::points::{Point, Points, Side};

@@ -2,7 +2,8 @@
 
 use super::choice::Circumstances;
 use super::fault::{FaultForm, SweepScope, SweptFault, SweptFaultKind};
-use super::impact::{CallImpact, READS};
+use super::impact::{CallImpact, READS, is_lock};
+use super::place::place_of;
 use aftermath_application::targets::inputs::RelatedInputs;
 use aftermath_application::targets::late::LoadTiming;
 use aftermath_core::faults::Keeps;
@@ -202,8 +203,16 @@ impl<'a> PointSurvey<'a> {
             FaultForm::InWait(_) => Some(point),
             _ => self.next_effect(step, index),
         };
+        let has_effect = match (kind, &form) {
+            (_, FaultForm::InWait(_))
+            | (SweptFaultKind::LostRequest, _)
+            | (SweptFaultKind::ErrorReply, FaultForm::Usual) => false,
+            (SweptFaultKind::Overlap, _) => server_of(point).is_none(),
+            _ => true,
+        };
         SweptFault {
             kind,
+            place: place_of(self.observed.points, self.steps, index, has_effect),
             point: point.clone(),
             role: step.role.clone(),
             step: step.name.clone(),
@@ -379,10 +388,6 @@ impl<'a> PointSurvey<'a> {
         let form = FaultForm::InWait(points[index].at_ns - BEFORE_STEP_NS);
         Some(self.trial(step, SweptFaultKind::Stop, index, form, rank))
     }
-}
-
-pub fn is_lock(point: &Point) -> bool {
-    matches!(point.action, Action::File(FileChange::Lock, _))
 }
 
 /// The host to which a point sends a request.

@@ -453,3 +453,20 @@ fn shards_have_every_run_once_and_each_has_every_kind_in_its_first_pass() {
     strata.sort_unstable();
     assert_eq!(strata, Vec::from_iter(1..=plan.trials.len()));
 }
+
+#[test]
+fn places_are_named_by_changes_so_that_further_reads_add_none() {
+    let places = |calls: &[&str]| {
+        BTreeSet::from_iter(plan_of_calls(calls).trials.into_iter().map(|it| it.place))
+    };
+    let usual = places(&CHECKOUT);
+    assert!(usual.contains("in reply to BLPOP orders, after COMMIT of INSERT orders"), "{usual:?}");
+    let with_reads =
+        [&CHECKOUT[..5], &["BEGIN", "SELECT flags", "COMMIT"], &CHECKOUT[5..]].concat();
+    assert_eq!(places(&with_reads), usual);
+    let twice = places(&[&CHECKOUT[..], &["UPDATE points"]].concat());
+    assert_eq!(
+        Vec::from_iter(twice.difference(&usual)),
+        ["in reply to BLPOP orders, after UPDATE points #2"]
+    );
+}

@@ -171,6 +171,7 @@ fn full() -> Vec<Record> {
     application.unwatched.push(text());
     application.outputs[0].definition.push(text());
     application.outputs[0].end_to_end = true;
+    application.outputs[0].wrong_columns.push(text());
     application.outputs[0].left_out.push(text());
     application.outputs[0].counts = Some(record.counts);
     application.cost = application.cost.map(|cost| Cost {
@@ -232,6 +233,7 @@ fn program_steps() -> ProgramSteps {
         }),
         trial: vec![TriedStep { role: text(), step: text(), fault: text() }],
         stands_for: vec![TriedStep { role: text(), step: text(), fault: text() }],
+        places: vec![text()],
         second_runs: 1,
         misses_recovery: true,
     }

@@ -1,0 +1,93 @@
+//! Names the place of a fault in the program, in words that survive edits of unrelated code.
+//!
+//! The name of a step would not: a new `SELECT` within a bug's window is a new step with the old bug.
+//! So a place is the input that the node is working on, and the last change that it has made for it:
+//!
+//! ```text
+//! in POST /orders, before any change
+//! in POST /orders, after COMMIT of UPDATE orders
+//! in POST /orders, after sync shop.db-wal #2
+//! ```
+//!
+//! Baselines store these words, so they must not change.
+
+use super::impact::{changes_something, host_of, is_lock};
+use aftermath_core::points::{Action, Message, Point, Points};
+use aftermath_judge::steps::Steps;
+use aftermath_systems::protocol::{MILLISECOND, Nanos};
+
+/// A node that has no step for its inputs begins a new piece of work after a pause this long, ns.
+const PAUSE_NS: Nanos = 20 * MILLISECOND;
+
+/// The place of the point with this index. `has_effect` says whether the fault lets its own call work.
+pub fn place_of(run: &Points, steps: &Steps, index: usize, has_effect: bool) -> String {
+    let points = steps.points;
+    let own = Vec::from_iter((0..=index).filter(|it| points[*it].node == points[index].node));
+    let is_input = |it: &usize| steps.step_of(*it).is_some_and(|step| steps.list[step].is_input);
+    let input = own.iter().rposition(is_input);
+    let is_pause = |pair: &[usize]| points[pair[1]].at_ns - points[pair[0]].at_ns >= PAUSE_NS;
+    let start = input.unwrap_or_else(|| own.windows(2).rposition(is_pause).map_or(0, |at| at + 1));
+    let changes = changes(run, steps, &own[start..own.len() - usize::from(!has_effect)]);
+    let position = match changes.last() {
+        None => "before any change".to_string(),
+        Some(last) => match changes.iter().filter(|change| *change == last).count() {
+            1 => format!("after {last}"),
+            nth => format!("after {last} #{nth}"),
+        },
+    };
+    match input {
+        Some(input) => format!("in {}, {position}", name(steps, own[input])),
+        None => position,
+    }
+}
+
+/// The names of the changes that a node makes at these points.
+fn changes(run: &Points, steps: &Steps, indices: &[usize]) -> Vec<String> {
+    let points = steps.points;
+    let mut changes: Vec<String> = Vec::new();
+    let mut previous: Option<usize> = None;
+    let changing = indices.iter().copied().filter(|index| changes_something(&points[*index]));
+    for index in changing.clone() {
+        let point = &points[index];
+        let before = previous.replace(index);
+        if ends_transaction(point) {
+            // A transaction that has only read changes nothing.
+            let is_to_same_server =
+                |it: &usize| *it < index && host_of(&points[*it]) == host_of(point);
+            let write = changing.clone().rfind(is_to_same_server);
+            if let Some(write) = write.filter(|it| !ends_transaction(&points[*it])) {
+                changes.push(format!("{} of {}", name(steps, index), name(steps, write)));
+            }
+        } else if !before.is_some_and(|before| continues_write(run, before, index)) {
+            changes.push(name(steps, index));
+        }
+    }
+    changes
+}
+
+fn ends_transaction(point: &Point) -> bool {
+    point.sends_only(&["COMMIT", "END", "ROLLBACK"])
+}
+
+/// Whether two points write one file under one lock. How many writes that takes depends on the data.
+fn continues_write(run: &Points, earlier: usize, later: usize) -> bool {
+    let points = &run.list;
+    let (first, second) = (&points[earlier], &points[later]);
+    let mut locks = run.locks.iter().chain(&points[earlier..later]).filter(|it| is_lock(it));
+    matches!(second.action, Action::File(..))
+        && first.action == second.action
+        && !locks.any(|lock| {
+            lock.node == first.node && (first.at_ns..=second.at_ns).contains(&lock.at_ns)
+        })
+}
+
+fn name(steps: &Steps, index: usize) -> String {
+    let action = &steps.points[index].action;
+    let has_size =
+        matches!(action, Action::Send(Message::Sized(_)) | Action::Reply(Message::Sized(_), _));
+    match steps.step_of(index) {
+        // The step stands for sizes that differ by a few bytes.
+        Some(step) if has_size => steps.list[step].name.clone(),
+        _ => action.to_string(),
+    }
+}
