@@ -8,7 +8,9 @@ inputs:
     description: Scenario files or glob patterns, one per line. Required without `sweep` or `records`.
     default: ""
   baseline:
-    description: The baseline file, as `aftermath check --bless` writes it. Required with `scenarios`.
+    description: >
+      The baseline file, as `--bless` writes it. Required with `scenarios`. With `sweep`, it has the
+      known findings.
     default: ""
   fail-on:
     description: What fails the check, `change` (the default), `regression` or `budget`.

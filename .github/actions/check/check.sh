@@ -29,15 +29,18 @@ refuse() {
     fail 2 "the check did not run"
 }
 
-of_check=${INPUT_SCENARIOS:-}${INPUT_BASELINE:-}${INPUT_FAIL_ON:-}${INPUT_TOLERANCES:-}
+of_check=${INPUT_SCENARIOS:-}${INPUT_FAIL_ON:-}${INPUT_TOLERANCES:-}
 if [[ ${INPUT_SWEEP:-} == *[![:space:]]* ]]; then
     if [[ $of_check${INPUT_RECORDS:-} == *[![:space:]]* ]]; then
-        refuse 'the input "sweep" excludes "scenarios", "baseline", "fail-on", "tolerances" and "records"'
+        refuse 'the input "sweep" excludes "scenarios", "fail-on", "tolerances" and "records"'
     fi
     arguments=(sweep "--out=$out")
+    if [[ ${INPUT_BASELINE:-} == *[![:space:]]* ]]; then
+        arguments+=("--baseline=$INPUT_BASELINE")
+    fi
     files=$INPUT_SWEEP
 elif [[ ${INPUT_RECORDS:-} == *[![:space:]]* ]]; then
-    if [[ $of_check == *[![:space:]]* ]]; then
+    if [[ $of_check${INPUT_BASELINE:-} == *[![:space:]]* ]]; then
         refuse 'the input "records" excludes "scenarios", "baseline", "fail-on" and "tolerances"'
     fi
     arguments=(report --strict "--out=$out")

@@ -2,12 +2,13 @@
 //!
 //! [`cli`] has one file for each command. The other modules do the work of the commands `check`
 //! ([`baseline`]), [`pick`], [`search`], [`shrink`] and [`sweep`], keep the folders of campaigns
-//! ([`records`]), and pack a finding into an archive (`finding`). [`aftermath_import`] does the
-//! work of `init --from`.
+//! ([`records`]) and the baselines of sweeps (`known_findings`), and pack a finding into an archive
+//! (`finding`). [`aftermath_import`] does the work of `init --from`.
 
 pub mod baseline;
 pub mod cli;
 mod finding;
+mod known_findings;
 pub mod pick;
 pub mod records;
 mod released;

@@ -92,6 +92,7 @@ fn finding(row: &Row, index: usize, finding: &Finding) -> Result<Value, RenderEr
     let history = record.history.as_deref();
     Ok(context! {
         mark => Serde(words::finding(outcome)),
+        standing => words::standing(finding),
         reason => open_reason(record),
         sightings => Serde(words::sightings(finding)),
         told => Serde(explain(record)),

@@ -71,8 +71,9 @@ fn status(cell: &StepCell) -> TestCaseStatus {
     let outcomes = cell.results().into_iter().map(|(outcome, _)| outcome);
     let findings = outcomes.filter(|outcome| outcome.ending.status() != Status::Held);
     let text: String = findings.clone().map(|outcome| run(&outcome.record)).collect();
-    if let Some(worst) = findings.clone().next() {
+    if let Some(worst) = findings.clone().min_by_key(|outcome| outcome.is_accepted()) {
         let (status, kind) = match worst.ending {
+            _ if worst.is_accepted() => (TestCaseStatus::skipped(), "known"),
             Ending::Broken => (TestCaseStatus::non_success(NonSuccessKind::Failure), "broken"),
             Ending::Stuck => (TestCaseStatus::skipped(), "stuck"),
             _ => (TestCaseStatus::skipped(), "inconclusive"),

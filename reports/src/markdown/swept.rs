@@ -86,6 +86,7 @@ fn finding(index: usize, finding: &Finding) -> String {
     // GitHub would turn "#1" into a link to an issue.
     let title = format!("{}\u{a0}Finding {}: {}", mark.sign, index + 1, mark.words);
     let mut text = format!("**{}**\n\n", escaped(title.trim_end()));
+    text += &format!("{}\n\n", escaped(&words::standing(finding)));
     if let Some(reason) = open_reason(record) {
         text += &format!("{}\n", item(&reason));
     }

@@ -224,7 +224,42 @@ pub fn headline(table: &StepTable) -> String {
     let opening = if table.is_incomplete() { "Incomplete. " } else { "" };
     let runs = plural(planned, "run");
     let doubt = doubt(table).map_or(String::new(), |why| format!(" This is inconclusive: {why}."));
-    format!("{opening}{runs} at {}: {endings}{}.{doubt}", scope(table), allowed(table))
+    format!(
+        "{opening}{runs} at {}: {endings}{}.{doubt}{}",
+        scope(table),
+        allowed(table),
+        against_baseline(table)
+    )
+}
+
+/// " The baseline accepts 2 of 3 findings."; nothing if no baseline has a part in the result.
+fn against_baseline(table: &StepTable) -> String {
+    let findings = table.findings();
+    let accepted = findings.iter().filter(|finding| finding.example.is_accepted()).count();
+    let mut text = match (accepted, findings.len()) {
+        (0, _) => String::new(),
+        (some, all) if some == all => " The baseline accepts every finding.".to_owned(),
+        (some, all) => format!(" The baseline accepts {some} of the {all} findings."),
+    };
+    let unseen = Vec::from_iter(table.unseen_findings().into_iter().map(str::to_owned));
+    if !unseen.is_empty() {
+        // Beside a new finding, the old bug may only have moved.
+        let state = if accepted == findings.len() { "Fixed" } else { "No longer seen" };
+        text += &format!(" {state}: {}; --bless updates the baseline.", list(unseen));
+    }
+    text
+}
+
+/// The name of a finding, with what the baseline says about it.
+pub fn standing(finding: &Finding) -> String {
+    match finding.example.known() {
+        None => finding.name(),
+        Some(known) if known.is_worse => format!("worse than the known {}", known.name),
+        Some(known) if known.reason.is_empty() => {
+            format!("known as {}, with no reason given", known.name)
+        }
+        Some(known) => format!("known as {}: {}", known.name, known.reason),
+    }
 }
 
 /// Why a sweep has not held although none of its runs shows that, as a clause.

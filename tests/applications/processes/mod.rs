@@ -18,12 +18,14 @@
 //! | `mistakes` | the errors for an application that cannot be judged |
 //! | `machine` | the errors on a machine that cannot sweep |
 //! | `resuming` | sweeps that are cut short, and go on unless the program has changed |
+//! | `known_findings` | the baseline of a sweep |
 //! | `saved_runs` | real runs that are saved, and judged again without processes |
 //! | `orders` | the four designs of `scenarios/applications/orders` |
 
 mod consumer;
 mod flows;
 mod images;
+mod known_findings;
 mod machine;
 mod mistakes;
 mod orders;

@@ -82,11 +82,19 @@ fn strict_exit(summary: &MergedSummary) -> Exit {
         return disagree(&first, summary.disagreements);
     }
     let report = &summary.report;
-    let has_case = |status| report.cases.iter().any(|case| case.status == status);
+    // The records of a sweep say which of its runs a baseline has accepted.
+    let status_of_sweep = |row: &Row| Some(row.step_table()?.outcome_beyond_baseline().status());
+    let status_of = |case: &CaseResult| {
+        let rows = report.rows.iter().filter(|row| row.is_of(case));
+        rows.map(|row| status_of_sweep(row).unwrap_or(case.status)).max().unwrap_or(case.status)
+    };
+    let has_case = |status| report.cases.iter().any(|case| status_of(case) == status);
     let is_unjudged = |row: &&Row| report.case_of(row).is_none();
     let unjudged = || report.rows.iter().filter(is_unjudged);
     // A campaign's plan says which runs are expected to be broken. Other records do not.
-    let is_broken = |row: &Row| row.status == Status::Broken && !summary.is_planned(row);
+    let is_broken = |row: &Row| {
+        status_of_sweep(row).unwrap_or(row.status) == Status::Broken && !summary.is_planned(row)
+    };
     let has_runs = |case: &CaseResult| report.rows.iter().any(|row| row.is_of(case));
     let (exit, reason) = if has_case(Status::Broken)
         || !summary.failures.is_empty()

@@ -32,6 +32,9 @@ pub struct ProgramSteps {
     /// depend on its reads: "in POST /orders, after COMMIT of INSERT orders".
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub places: Vec<String>,
+    /// The finding of the sweep's baseline that has this fault at this place.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub known: Option<KnownAs>,
     /// The other places in the table at which this fault leaves the same state, and which therefore
     /// have no run of their own.
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -50,10 +53,26 @@ fn is_zero(count: &u64) -> bool {
 }
 
 impl ProgramSteps {
+    /// Whether a baseline accepts all the harm of this run.
+    pub fn is_accepted(&self) -> bool {
+        self.known.as_ref().is_some_and(|known| !known.is_worse)
+    }
+
     /// Whether there is nothing to store.
     pub fn is_empty(&self) -> bool {
         *self == ProgramSteps::default()
     }
+}
+
+/// A finding of a baseline, as a run has met it.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
+pub struct KnownAs {
+    /// Its name in the baseline.
+    pub name: String,
+    /// Why the user has accepted it; it may be empty.
+    pub reason: String,
+    /// Whether the run has done other or greater harm than was accepted. It then fails the sweep.
+    pub is_worse: bool,
 }
 
 /// A fault that started right after a point.
@@ -150,6 +169,9 @@ pub struct SweepPlan {
     /// The number of timers whose steps the plan lacks, because the sweep was cut short.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub unsurveyed_timers: u64,
+    /// The names of the baseline's findings that a whole sweep with these options has had.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub known_findings: Vec<String>,
 }
 
 /// One row of the table of steps.

@@ -46,12 +46,20 @@ impl Finding<'_> {
     /// A name that stays the same as long as its example has the same place and harm:
     /// "lost-charges-3f2a".
     pub fn name(&self) -> String {
+        if let Some(known) = self.example.known().filter(|known| !known.is_worse) {
+            return known.name.clone();
+        }
         let worst = self.example.effects.iter().min_by_key(|effect| Severity::of(effect));
         let texts =
             worst.into_iter().flat_map(|effect| [&effect.kind].into_iter().chain(&effect.output));
         let tag = Symptom::of(&self.example.record).map(|symptom| symptom.tag());
         let words = texts.chain(&tag).flat_map(|text| text.split(|c: char| !c.is_alphanumeric()));
         Vec::from_iter(words.filter(|word| !word.is_empty())).join("-")
+    }
+
+    /// What each of its runs has shown.
+    pub fn symptoms(&self) -> impl Iterator<Item = &Symptom> {
+        self.outcomes.iter().flat_map(|outcome| &outcome.symptoms)
     }
 
     /// The number of its runs.
@@ -67,12 +75,17 @@ impl Finding<'_> {
 
 impl<'a> StepTable<'a> {
     /// What did not hold: the broken runs, then the stuck ones, then the other inconclusive ones.
-    /// Among those, the worse harm comes first, and then the order of the table counts.
+    /// Among those, the worse harm comes first, and then the order of the table counts. Findings that
+    /// a baseline accepts come after all others.
     pub fn findings(&self) -> Vec<Finding<'a>> {
         let mut findings = findings_of(&self.singles, false);
         findings.extend(findings_of(&self.pairs, true));
         sort_by_key(&mut findings, |finding| {
-            (finding.example.ending, finding.example.effects.iter().map(Severity::of).min())
+            (
+                finding.example.is_accepted(),
+                finding.example.ending,
+                finding.example.effects.iter().map(Severity::of).min(),
+            )
         });
         findings
     }
@@ -164,7 +177,16 @@ fn windows(all: Vec<Seen<'_>>) -> Vec<Window<'_>> {
     windows
 }
 
+/// If the baseline accepts either run, it alone decides whether both are one finding.
+fn grouping_of_baseline(one: &Seen, other: &Seen) -> Option<bool> {
+    let (one, other) = (one.outcome, other.outcome);
+    (one.is_accepted() || other.is_accepted()).then(|| one.known() == other.known())
+}
+
 fn are_neighbours(one: &Seen, other: &Seen) -> bool {
+    if let Some(is_same) = grouping_of_baseline(one, other) {
+        return is_same && one.fault == other.fault;
+    }
     let is_near = is_at_same_position(one, other) || follows(one, other) || follows(other, one);
     is_near && one.fault == other.fault && (has_harm_of(one, other) || has_harm_of(other, one))
 }
@@ -188,6 +210,9 @@ fn follows(later: &Seen, earlier: &Seen) -> bool {
 
 /// Whether each run of a window has one in `outer` at its step, or after the same message.
 fn lies_within(window: &Window, outer: &Window) -> bool {
+    if let Some(is_same) = grouping_of_baseline(&window[0], &outer[0]) {
+        return is_same;
+    }
     let is_beside = |one: &Seen, other: &Seen| {
         let message = one.outcome.progress.message();
         one.row == other.row

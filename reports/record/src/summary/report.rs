@@ -212,10 +212,11 @@ impl Summary {
 }
 
 impl Report {
-    /// The worst outcome among the cases of a sweep of real programs; `None` if there is no run.
+    /// The worst outcome among the cases of a sweep of real programs, apart from the findings that its
+    /// baseline accepts; `None` if there is no run.
     pub fn sweep_outcome(&self) -> Option<SweepOutcome> {
         let outcome = |row: &Row| match row.step_table() {
-            Some(table) => table.outcome(),
+            Some(table) => table.outcome_beyond_baseline(),
             // A case has no table if its run without faults has not held.
             None if row.status == Status::Broken => SweepOutcome::Broken,
             None => SweepOutcome::Inconclusive,

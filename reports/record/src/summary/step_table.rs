@@ -7,10 +7,13 @@
 //! A *place* is one fault at one point. If several places leave the same state, one run stands for
 //! all of them. Cells count places, and totals count runs.
 
+use crate::format::program_steps::KnownAs;
 use crate::format::record::{Record, Status};
 use crate::summary::progress::Progress;
+use crate::summary::symptom::Symptom;
 use crate::words::step_run::{ERROR_REPLY, Effect, Ending, LOST_REPLY, LOST_REQUEST, OVERLAP};
 use aftermath_units::sorting::sort_by_key;
+use std::collections::BTreeSet;
 
 /// The usual faults of a sweep, in the order of their columns. Any other follows them.
 const COLUMN_ORDER: [&str; 9] = [
@@ -37,6 +40,19 @@ pub enum SweepOutcome {
     Broken,
 }
 
+impl SweepOutcome {
+    /// The verdict on a case with this outcome.
+    pub fn status(self) -> Status {
+        match self {
+            SweepOutcome::Held => Status::Held,
+            SweepOutcome::HeldSoFar | SweepOutcome::Untested | SweepOutcome::Inconclusive => {
+                Status::Inconclusive
+            }
+            SweepOutcome::Broken => Status::Broken,
+        }
+    }
+}
+
 /// The plan of a sweep with its results. [`Row::step_table`](super::Row::step_table) makes one.
 pub struct StepTable<'a> {
     /// The run without faults that listed the steps.
@@ -57,6 +73,8 @@ pub struct StepTable<'a> {
     pub lacks_plan: bool,
     /// The number of timers for whose steps no run has been planned yet.
     pub unsurveyed_timers: u64,
+    /// The names of the findings that its baseline expects.
+    pub known_findings: Vec<String>,
     /// What no shard tries, as clauses.
     pub left_out: Vec<String>,
     /// The number of runs that differed when they were made again.
@@ -101,6 +119,8 @@ pub struct StepOutcome {
     pub(crate) cause: String,
     /// How far the program had come at the fault; unknown if the runs held.
     pub(crate) progress: Progress,
+    /// The symptoms of all its runs.
+    pub(crate) symptoms: BTreeSet<Symptom>,
 }
 
 impl<'a> StepTable<'a> {
@@ -165,7 +185,29 @@ impl<'a> StepTable<'a> {
     /// | fewer runs than its plan | held so far |
     /// | none of these | held |
     pub fn outcome(&self) -> SweepOutcome {
-        let has = |ending| self.count(ending) > 0;
+        self.outcome_of(|_| true)
+    }
+
+    /// The [outcome](Self::outcome) without the runs that a baseline accepts. The case stays broken
+    /// for its reader, and this decides whether it fails a check.
+    pub fn outcome_beyond_baseline(&self) -> SweepOutcome {
+        self.outcome_of(|outcome| !outcome.is_accepted())
+    }
+
+    /// The findings of the baseline that no run has met. A part of a sweep cannot tell.
+    pub fn unseen_findings(&self) -> Vec<&str> {
+        if self.is_incomplete() || self.runs() == 0 {
+            return Vec::new();
+        }
+        let outcomes = self.cells().flat_map(|cell| &cell.outcomes);
+        let seen = BTreeSet::from_iter(outcomes.filter_map(|it| Some(&it.known()?.name)));
+        self.known_findings.iter().filter(|name| !seen.contains(name)).map(String::as_str).collect()
+    }
+
+    fn outcome_of(&self, counts: impl Fn(&StepOutcome) -> bool) -> SweepOutcome {
+        let has = |ending| {
+            self.cells().flat_map(|cell| &cell.outcomes).any(|it| it.ending == ending && counts(it))
+        };
         if has(Ending::Broken) {
             SweepOutcome::Broken
         } else if has(Ending::Stuck) || has(Ending::Inconclusive) || self.missed_recoveries > 0 {
@@ -181,13 +223,7 @@ impl<'a> StepTable<'a> {
 
     /// The [outcome](Self::outcome) as the verdict on the case.
     pub fn status(&self) -> Status {
-        match self.outcome() {
-            SweepOutcome::Held => Status::Held,
-            SweepOutcome::HeldSoFar | SweepOutcome::Untested | SweepOutcome::Inconclusive => {
-                Status::Inconclusive
-            }
-            SweepOutcome::Broken => Status::Broken,
-        }
+        self.outcome().status()
     }
 }
 
@@ -245,6 +281,16 @@ impl<'a> StepCell<'a> {
 }
 
 impl StepOutcome {
+    /// The finding of the baseline that its runs have met.
+    pub fn known(&self) -> Option<&KnownAs> {
+        self.record.history.as_ref()?.steps.known.as_ref()
+    }
+
+    /// Whether the baseline accepts its runs.
+    pub fn is_accepted(&self) -> bool {
+        self.record.history.as_ref().is_some_and(|history| history.steps.is_accepted())
+    }
+
     /// Whether another outcome has the same ending and the same kinds of effect on the same
     /// outputs.
     pub fn is_like(&self, other: &StepOutcome) -> bool {

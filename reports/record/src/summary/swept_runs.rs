@@ -4,10 +4,11 @@
 //! runs with the same step, fault and kind of outcome, only one record is kept.
 
 use crate::format::history::History;
-use crate::format::program_steps::{SweepPlan, TriedStep};
+use crate::format::program_steps::{KnownAs, SweepPlan, TriedStep};
 use crate::format::record::{Record, Status};
 use crate::summary::progress::Progress;
 use crate::summary::step_table::{StepCell, StepOutcome, StepRow, StepTable};
+use crate::summary::symptom::Symptom;
 use crate::words::distinct;
 use crate::words::step_run::{Ending, cause_without_numbers, effects};
 use aftermath_units::sorting::sort_by_key;
@@ -58,7 +59,7 @@ struct Trials {
     stands_for: BTreeMap<(OutcomeKey, Place), u64>,
 }
 
-type OutcomeKey = (Ending, Vec<EffectKind>, String, Progress);
+type OutcomeKey = (Ending, Vec<EffectKind>, String, Progress, Option<KnownAs>);
 
 impl Place {
     fn of(tried: &TriedStep) -> Place {
@@ -125,6 +126,7 @@ impl SweptRuns {
                 .iter()
                 .map(|plan| plan.unsurveyed_timers)
                 .fold(0, u64::saturating_add),
+            known_findings: distinct(plans.iter().flat_map(|plan| &plan.known_findings).cloned()),
             left_out: distinct(left_out),
             unrepeated: self.unrepeated,
             notes: self.notes_of_trials(),
@@ -152,16 +154,30 @@ impl Trials {
             Status::Held => (String::new(), Progress::default()),
             _ => (cause_without_numbers(record, history), Progress::of(&history.steps)),
         };
-        let key: OutcomeKey = (ending, kinds, cause.clone(), progress.clone());
+        let key: OutcomeKey =
+            (ending, kinds, cause.clone(), progress.clone(), history.steps.known.clone());
         for tried in &history.steps.stands_for {
             *self.stands_for.entry((key.clone(), Place::of(tried))).or_default() += 1;
         }
-        let new = StepOutcome { ending, runs: 0, effects, cause, progress, record: record.clone() };
+        let new = StepOutcome {
+            ending,
+            runs: 0,
+            effects,
+            cause,
+            progress,
+            record: record.clone(),
+            symptoms: BTreeSet::new(),
+        };
         let known = self.outcomes.entry(key).or_insert_with(|| new.clone());
         if rank_as_example(&new) > rank_as_example(known) {
-            *known = StepOutcome { runs: known.runs, ..new };
+            *known = StepOutcome {
+                runs: known.runs,
+                symptoms: std::mem::take(&mut known.symptoms),
+                ..new
+            };
         }
         known.runs += 1;
+        known.symptoms.extend(Symptom::of(record));
     }
 }
 

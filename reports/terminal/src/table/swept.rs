@@ -94,6 +94,7 @@ fn finding(index: usize, finding: &Finding, screen: Screen) -> String {
     let line = format!("  {}\n", paint(&clean(&sentence.text), sentence.style, colour));
     let mut text = format!("\n{}", screen.fit(&line).replace('\u{a0}', " "));
     text.extend(open_reason(&outcome.record).map(|reason| lines(&reason, 4, "", colour)));
+    text += &paragraph(&words::standing(finding), 4, DIM, colour);
     if let Some(Sightings { title, lines }) = words::sightings(finding) {
         text += &paragraph(&title, 4, DIM, colour);
         for line in lines.iter().take(SIGHTINGS_MAX) {

@@ -83,6 +83,12 @@ pub struct SweepArgs {
     /// Stop the sweep of an application or a cluster after the first broken run
     #[arg(long)]
     pub fail_fast: bool,
+    /// A file of known findings of an application or a cluster; only a new or worse one then fails
+    #[arg(long, value_name = "FILE")]
+    pub baseline: Option<PathBuf>,
+    /// Accept the findings of this sweep, and write them to the baseline
+    #[arg(long, requires = "baseline", conflicts_with = "fail_fast")]
+    pub bless: bool,
     /// Share of a strategy's runs that are rerun from start to end to confirm their verdict
     #[arg(long, value_name = "SHARE", default_value = "1%", value_parser = parse_percent)]
     pub audit: u32,

@@ -6,6 +6,7 @@ use super::{Request, write_scenario};
 use crate::cli::cpu_time;
 use crate::cli::folder::Folder;
 use crate::cli::output::UsageError;
+use crate::known_findings::KnownFindings;
 use aftermath_record::record::{Record, Status};
 use aftermath_record::words::{clean, step_run};
 use aftermath_runner::judge::record::{demand_of, path_word, quote};
@@ -17,6 +18,7 @@ pub struct RunCollector<'a> {
     pub request: &'a Request<'a>,
     pub sweep: &'a ProgramSweep<'a>,
     pub watch: &'a SweepWatch,
+    pub known: Option<KnownFindings>,
     pub collected: Mutex<CollectedRuns>,
 }
 
@@ -103,10 +105,15 @@ impl SweepObserver for RunCollector<'_> {
         let stratum = record.run.stratum.unwrap_or(0);
         if stratum > 0 {
             self.watch.count_run();
-            self.announce(case, &record, &mut collected);
         }
-        if self.request.args.fail_fast && record.status == Status::Broken {
-            collected.stopped_by.get_or_insert("--fail-fast");
+        if let Some(known) = &self.known {
+            known.mark(&mut record);
+        }
+        if !record.history.as_ref().is_some_and(|history| history.steps.is_accepted()) {
+            self.announce(case, &record, &mut collected);
+            if self.request.args.fail_fast && record.status == Status::Broken {
+                collected.stopped_by.get_or_insert("--fail-fast");
+            }
         }
         collected.records.insert((case, stratum), record);
     }

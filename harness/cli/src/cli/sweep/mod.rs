@@ -5,6 +5,7 @@
 //! `programs` sweeps all its cases together. None of them chooses a fault: that is done in
 //! `aftermath_runner::sweep` and `aftermath_streams::sweep`.
 
+mod baseline;
 mod collector;
 mod messages;
 mod programs;
@@ -133,6 +134,7 @@ fn option_of_clusters(args: &SweepArgs) -> Option<String> {
         ("--time-limit", args.time_limit.is_some()),
         ("--cpu-limit", args.cpu_limit.is_some()),
         ("--fail-fast", args.fail_fast),
+        ("--baseline", args.baseline.is_some()),
     ];
     let option = options.into_iter().find(|(_, is_given)| *is_given);
     let fault = kinds.find(|name| FAULTS_OF_CLUSTERS.contains(name));

@@ -2,7 +2,7 @@
 
 use super::collector::RunCollector;
 use super::watch::SweepWatch;
-use super::{Request, down_ns, messages};
+use super::{Request, baseline, down_ns, messages};
 use crate::cli::args::SweepArgs;
 use crate::cli::exit::Exit;
 use crate::cli::folder::Folder;
@@ -29,9 +29,12 @@ const NO_PAIR: &str = "no second fault was injected: it follows only a first fau
 pub fn sweep(request: &Request) -> Result<Exit, UsageError> {
     let Request { args, scenario, seed, .. } = *request;
     let options = options(request).map_err(wrong)?;
+    let known = baseline::read(request)?;
     // Ctrl-C must find a handler once the folder exists.
     let stop = interrupt::listen();
     let _folder = Folder::of_report(&args.out)?;
+    let _of_baseline =
+        args.baseline.as_deref().filter(|_| args.bless).map(Folder::of_file).transpose()?;
     let watch = SweepWatch::start("running without faults");
     let selected = scenario.services.iter().filter(|case| request.selects(AnyCase::Service(case)));
     let mut sweep = match ProgramSweep::new(scenario, selected, seed, options, &args.out) {
@@ -43,21 +46,24 @@ pub fn sweep(request: &Request) -> Result<Exit, UsageError> {
         return Ok(Exit::NothingRan);
     }
     let Some(mut cases) = sweep.survey() else { return Ok(interrupted_early(&watch)) };
-    let resumption = sweep.resume(&mut cases, false);
+    let resumption = sweep.resume(&mut cases, args.bless);
     let resumption = resumption
         .map_err(|error| wrong(format!("cannot write to {}: {error}", args.out.display())))?;
     let reused = messages::announce_resumption(&resumption, &watch);
     messages::announce_plan(args, &cases, reused, &watch);
 
     let collector =
-        RunCollector { request, sweep: &sweep, watch: &watch, collected: Mutex::default() };
+        RunCollector { request, sweep: &sweep, watch: &watch, known, collected: Mutex::default() };
     let cut_in = sweep.run(&mut cases, jobs(args.jobs), &collector);
     let collected = collector.collected.into_inner().expect("no run panicked");
     drop(watch);
 
-    let records = Vec::from_iter(collected.records.into_values());
+    let mut records = Vec::from_iter(collected.records.into_values());
+    let blesses = args.bless && !stop.load(Ordering::SeqCst);
+    let blessed = if blesses { baseline::bless(request, &mut records) } else { Ok(String::new()) };
     let mut output = Output::in_format(args.format);
     let report = write_result(args, &records, &mut output)?;
+    output.tell(&blessed?);
     collected.error.map_or(Ok(()), Err)?;
     check_real_runs(sweep.folders())?;
     for (index, _) in cases.iter().enumerate().filter(|(_, case)| case.lacks_steps()) {

@@ -230,10 +230,16 @@ fn program_steps() -> ProgramSteps {
             shared: 1,
             has_second_faults: true,
             unsurveyed_timers: 1,
+            known_findings: vec![text()],
         }),
         trial: vec![TriedStep { role: text(), step: text(), fault: text() }],
         stands_for: vec![TriedStep { role: text(), step: text(), fault: text() }],
         places: vec![text()],
+        known: Some(crate::format::program_steps::KnownAs {
+            name: text(),
+            reason: text(),
+            is_worse: true,
+        }),
         second_runs: 1,
         misses_recovery: true,
     }

@@ -1,0 +1,128 @@
+//! Reads and updates the TOML of known findings. An update keeps what people have written.
+
+use super::entry::KnownFinding;
+use aftermath_record::summary::symptom::Symptom;
+use serde::Deserialize;
+use std::collections::BTreeSet;
+use toml_edit::{Array, ArrayOfTables, DocumentMut, InlineTable, Item, Table, Value, value};
+
+const FORMAT_VERSION: i64 = 1;
+
+/// The text of a file without findings.
+pub const EMPTY: &str = "\
+# The findings that `aftermath sweep --baseline` accepts. Write a `reason` for each. Delete a finding
+# to make it fail again. `--bless` rewrites the symptoms, and removes the findings that are fixed.
+format_version = 1
+";
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Content {
+    #[serde(rename = "format_version")]
+    _version: i64,
+    #[serde(default)]
+    finding: Vec<KnownFinding>,
+}
+
+pub fn parse(text: &str) -> Result<(DocumentMut, Vec<KnownFinding>), String> {
+    let document: DocumentMut = text.parse().map_err(|error| format!("{error}"))?;
+    match document.get("format_version").and_then(Item::as_integer) {
+        Some(FORMAT_VERSION) => {}
+        Some(other) => {
+            return Err(format!("it has format {other}, which needs another version of aftermath"));
+        }
+        None => {
+            return Err(
+                "it has no `format_version`, so it is not the baseline of a sweep; that of \
+                        `aftermath check` is another file"
+                    .to_string(),
+            );
+        }
+    }
+    let findings = toml::from_str::<Content>(text).map_err(|error| error.to_string())?.finding;
+    let mut names = BTreeSet::new();
+    if let Some(second) =
+        findings.iter().find(|it| !names.insert((&it.scenario, &it.case, &it.name)))
+    {
+        return Err(format!("two findings of one case are named `{}`; rename one", second.name));
+    }
+    Ok((document, findings))
+}
+
+/// Makes the document list these findings.
+pub fn update(document: &mut DocumentMut, findings: &[KnownFinding]) {
+    let earlier = document.remove("finding").and_then(|item| item.into_array_of_tables().ok());
+    let mut tables = ArrayOfTables::new();
+    for finding in findings {
+        let identity =
+            [("name", &finding.name), ("scenario", &finding.scenario), ("case", &finding.case)];
+        let is_same = |table: &&Table| {
+            identity.iter().all(|(key, text)| table.get(key).and_then(Item::as_str) == Some(text))
+        };
+        let mut table = earlier.iter().flatten().find(is_same).cloned().unwrap_or_default();
+        for (key, text) in
+            identity.into_iter().chain([("options", &finding.options), ("reason", &finding.reason)])
+        {
+            table.entry(key).or_insert(value(text));
+        }
+        table["symptoms"] = value(one_per_line(&finding.symptoms));
+        tables.push(table);
+    }
+    document.insert("finding", Item::ArrayOfTables(tables));
+}
+
+fn one_per_line(symptoms: &[Symptom]) -> Array {
+    let mut lines = Array::new();
+    for Symptom { fault, place, harm } in symptoms {
+        let sizes =
+            harm.iter().map(|(kind, size)| (kind, i64::try_from(*size).unwrap_or(i64::MAX)));
+        let mut line = InlineTable::from_iter([("fault", fault), ("place", place)]);
+        line.insert("harm", InlineTable::from_iter(sizes).into());
+        lines.push_formatted(Value::from(line).decorated("\n    ", ""));
+    }
+    lines.set_trailing_comma(true);
+    lines.set_trailing("\n");
+    lines
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const STORED: &str = r#"format_version = 1
+
+# See the ticket.
+[[finding]]
+name = "double-charge"
+scenario = "shop"
+case = "base"
+options = "--seed 0"
+reason = 'the bank has no "keys"' # yet
+symptoms = [
+    { fault = "process-crash", place = "web: after POST /charges", harm = { "duplicated in charges" = 1 } },
+]
+"#;
+
+    #[test]
+    fn an_update_keeps_comments_and_reasons() {
+        let (mut document, mut findings) = parse(STORED).unwrap();
+        findings.push(KnownFinding { name: "a\"\nb".into(), ..findings[0].clone() });
+        update(&mut document, &findings);
+        let text = document.to_string();
+        assert!(text.starts_with(STORED), "{text}");
+        assert_eq!(parse(&text).unwrap().1, findings);
+    }
+
+    #[test]
+    fn other_files_are_refused_with_the_reason() {
+        for (text, why) in [
+            ("[baseline]\nformat = 3".to_string(), "aftermath check"),
+            (STORED.replace("version = 1", "version = 2"), "format 2"),
+            (STORED.replace("reason =", "raeson ="), "line 9"),
+            (STORED.to_string() + STORED.split_once('\n').unwrap().1, "two findings"),
+        ] {
+            let error = parse(&text).unwrap_err();
+            assert!(error.contains(why), "{error}");
+        }
+    }
+}

@@ -1,0 +1,141 @@
+//! The baseline of a sweep: the findings that the user has accepted.
+//!
+//! Which runs form one finding depends on which runs were made. So each run is accepted by itself, by
+//! its [`Symptom`], and a shard or a sweep under a limit judges it as the whole sweep would.
+
+mod entry;
+mod file;
+
+use aftermath_record::evidence::Unproven;
+use aftermath_record::files::write_whole;
+use aftermath_record::program_steps::KnownAs;
+use aftermath_record::record::{Record, Status};
+use aftermath_record::summary::findings::Finding;
+use aftermath_record::summary::symptom::Symptom;
+use aftermath_record::summary::{Report, Row};
+use entry::KnownFinding;
+use std::fs;
+use std::io::ErrorKind;
+use std::path::{Path, PathBuf};
+use toml_edit::DocumentMut;
+
+pub struct KnownFindings {
+    path: PathBuf,
+    document: DocumentMut,
+    findings: Vec<KnownFinding>,
+    /// The options that choose the runs of this sweep.
+    options: String,
+}
+
+/// The names of the findings that `--bless` has changed.
+#[derive(Default)]
+pub struct BlessedFindings {
+    pub added: Vec<String>,
+    pub removed: Vec<String>,
+}
+
+impl KnownFindings {
+    /// Reads a baseline for a sweep with these options.
+    pub fn read(
+        path: &Path,
+        options: String,
+        may_be_missing: bool,
+    ) -> Result<KnownFindings, String> {
+        let located = |why: &str| format!("{}: {}", path.display(), why.trim_end());
+        let text = match fs::read_to_string(path) {
+            Ok(text) if !text.trim().is_empty() => text,
+            Err(error) if error.kind() == ErrorKind::InvalidData => {
+                return Err(located("save it as UTF-8"));
+            }
+            Err(error) if error.kind() != ErrorKind::NotFound => {
+                return Err(located(&error.to_string()));
+            }
+            Err(_) if !may_be_missing => {
+                return Err(located("there is no such baseline; add --bless to write it"));
+            }
+            Ok(_) | Err(_) => file::EMPTY.to_string(),
+        };
+        let (document, findings) = file::parse(&text).map_err(|why| located(&why))?;
+        Ok(KnownFindings { path: path.to_path_buf(), document, findings, options })
+    }
+
+    /// Notes in a record what the baseline says about its run.
+    pub fn mark(&self, record: &mut Record) {
+        let own =
+            self.findings.iter().filter(|it| it.is_of(&record.run.scenario, &record.run.case));
+        let known = Symptom::of(record).filter(|_| can_be_accepted(record)).and_then(|seen| {
+            let at_place = own.clone().filter(|finding| finding.at_place_of(&seen).is_some());
+            let finding = at_place.min_by_key(|finding| !finding.accepts(&seen))?;
+            let is_worse = !finding.accepts(&seen);
+            Some(KnownAs { name: finding.name.clone(), reason: finding.reason.clone(), is_worse })
+        });
+        let Some(history) = &mut record.history else { return };
+        history.steps.known = known;
+        if let Some(plan) = &mut history.steps.sweep {
+            let expected = own.filter(|finding| finding.options == self.options);
+            plan.known_findings = expected.map(|finding| finding.name.clone()).collect();
+        }
+    }
+
+    /// Accepts the findings of these records, writes the file, and marks them anew. Only a whole sweep
+    /// removes anything, and only what a sweep with its options has found.
+    pub fn bless(&mut self, records: &mut [Record]) -> Result<BlessedFindings, String> {
+        records.iter_mut().for_each(|record| self.mark(record));
+        let mut blessed = BlessedFindings::default();
+        for row in &Report::of(records, &[]).rows {
+            let Some(table) = row.step_table() else { continue };
+            let (findings, failed): (Vec<_>, Vec<_>) =
+                table.findings().into_iter().partition(|it| can_be_accepted(&it.example.record));
+            let is_whole = !table.is_incomplete() && table.runs() > 0 && failed.is_empty();
+            for known in &mut self.findings {
+                if is_whole
+                    && known.is_of(&row.scenario, &row.case)
+                    && known.options == self.options
+                {
+                    known.symptoms.clear();
+                }
+            }
+            for finding in &findings {
+                self.add(row, finding);
+                if !finding.example.is_accepted() {
+                    blessed.added.push(finding.name());
+                }
+            }
+        }
+        let fixed = self.findings.extract_if(.., |finding| finding.symptoms.is_empty());
+        blessed.removed.extend(fixed.map(|finding| finding.name));
+        file::update(&mut self.document, &self.findings);
+        // A link to the baseline must stay a link.
+        let target = self.path.canonicalize().unwrap_or(self.path.clone());
+        write_whole(&target, &self.document.to_string())
+            .map_err(|error| format!("cannot write {}: {error}", self.path.display()))?;
+        records.iter_mut().for_each(|record| self.mark(record));
+        Ok(blessed)
+    }
+
+    fn add(&mut self, row: &Row, finding: &Finding) {
+        let name = finding.name();
+        let is_same =
+            |known: &KnownFinding| known.name == name && known.is_of(&row.scenario, &row.case);
+        let index = self.findings.iter().position(is_same).unwrap_or(self.findings.len());
+        if index == self.findings.len() {
+            self.findings.push(KnownFinding {
+                name,
+                reason: String::new(),
+                scenario: row.scenario.clone(),
+                case: row.case.clone(),
+                options: self.options.clone(),
+                symptoms: Vec::new(),
+            });
+        }
+        for symptom in finding.symptoms() {
+            self.findings[index].add(symptom);
+        }
+    }
+}
+
+/// A run that could not be made, or whose fault never came, has shown nothing about the program.
+fn can_be_accepted(record: &Record) -> bool {
+    record.status == Status::Broken
+        || (!record.faults.is_empty() && record.unproven != Some(Unproven::Failed))
+}
