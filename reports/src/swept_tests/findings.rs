@@ -154,3 +154,23 @@ fn a_loss_that_shrinks_from_step_to_step_is_one_finding_with_its_worst_run() {
     assert_says(&terminal(&records), "#1 crashed after XACK orders");
     assert_eq!(findings(&with_losses(&["labels"], &["comments"])).len(), 2);
 }
+
+#[test]
+fn the_brief_result_has_the_findings_and_the_gaps_but_no_table() {
+    use aftermath_terminal::screen::Screen;
+    use aftermath_terminal::table::{Detail, render_with};
+    let mut records = sweep(&[(CRASH, ACK, kind::LOST)]);
+    records.remove(8);
+    let text = Screen::PIPE.fit(&render_with(
+        &report(&records),
+        "out".as_ref(),
+        Detail::Brief,
+        Screen::PIPE,
+    ));
+    for words in
+        ["Incomplete", "value 7 lost", "aftermath replay", "1 of 2 with lost-reply", "--role db"]
+    {
+        assert_says(&text, words);
+    }
+    assert!(!text.contains("occurs") && text.lines().count() < 16, "{text}");
+}

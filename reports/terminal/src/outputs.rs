@@ -178,10 +178,7 @@ pub fn definitions(rows: &[Row]) -> Vec<String> {
 /// What a reader of the table must know, each thing once for all cases.
 pub fn notes(rows: &[Row]) -> Vec<String> {
     let lines = lines(rows);
-    let mut notes = left_out(&lines);
-    let unwatched: BTreeSet<&String> =
-        rows.iter().filter_map(Row::application).flat_map(|runs| &runs.unwatched).collect();
-    notes.extend((!unwatched.is_empty()).then(|| words::unwatched(unwatched)));
+    let mut notes = not_compared(rows, &lines);
     notes.extend(resends(&lines));
     let is_bound = |line: &Line| {
         line.runs[Quantity::Stopped].beyond + line.runs[Quantity::NormalAgain].beyond > 0
@@ -193,6 +190,45 @@ pub fn notes(rows: &[Row]) -> Vec<String> {
     }
     notes.extend(precision(&lines));
     notes.extend(distinct(lines.iter().filter_map(|line| unmeasured_times(line, rows))));
+    notes.extend(notes_of_cases(rows));
+    notes
+}
+
+/// "outputs: orders and charges", for a result without the table.
+pub fn compared(rows: &[Row]) -> Option<String> {
+    let names = distinct(lines(rows).iter().map(|line| line.output.to_owned()));
+    let title = if definitions(rows).is_empty() { "outputs" } else { "discovered outputs" };
+    (!names.is_empty()).then(|| format!("{title}: {}", list(names)))
+}
+
+/// Those of the [`notes`] that bear on a verdict, for a result without the table.
+pub fn caveats(rows: &[Row]) -> Vec<String> {
+    let lines = lines(rows);
+    let mut notes = not_compared(rows, &lines);
+    let is_excused =
+        |line: &&Line| line.runs[Quantity::FromResends].above_zero > 0 && !line.runs.end_to_end;
+    let repeated = distinct(lines.iter().filter(is_excused).map(|line| line.output.to_owned()));
+    if !repeated.is_empty() {
+        notes.push(format!(
+            "a resent input took effect again in {}; that breaks a guarantee only with `end_to_end = true`",
+            list(repeated)
+        ));
+    }
+    notes.extend(notes_of_cases(rows));
+    notes
+}
+
+/// The notes on columns and places that no output shows.
+fn not_compared(rows: &[Row], lines: &[Line]) -> Vec<String> {
+    let mut notes = left_out(lines);
+    let unwatched: BTreeSet<&String> =
+        rows.iter().filter_map(Row::application).flat_map(|runs| &runs.unwatched).collect();
+    notes.extend((!unwatched.is_empty()).then(|| words::unwatched(unwatched)));
+    notes
+}
+
+fn notes_of_cases(rows: &[Row]) -> Vec<String> {
+    let mut notes = Vec::new();
     for row in rows {
         let case = if rows.len() > 1 { format!("{}: ", name(row, rows)) } else { String::new() };
         notes.extend(notes_of_case(row).iter().map(|note| format!("{case}{note}")));

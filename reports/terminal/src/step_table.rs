@@ -352,18 +352,27 @@ pub fn notes(row: &Row, table: &StepTable) -> Vec<String> {
     {
         let measured = words::history::measured_guarantees(record, history);
         notes.push(format!("checked in each run: {}", measured.join(", ")));
-        let of_first_run = words::history::notes(history).into_iter();
-        notes.extend(of_first_run.map(|note| format!("without faults: {note}")));
     }
-    for (note, runs) in table.notes.iter().take(NOTES_MAX) {
-        notes.push(format!("in {}: {note}", plural(*runs, "run")));
-    }
+    notes.extend(caveats(row, table));
     if table.places_stood_for() > 0 {
         let places = plural(table.places_stood_for(), "more place");
         notes.push(format!(
             "the cells also count {places} at which a fault leaves the same state as in one of \
              the runs"
         ));
+    }
+    notes
+}
+
+/// Those of the [`notes`] that say what the runs themselves have met.
+pub fn caveats(row: &Row, table: &StepTable) -> Vec<String> {
+    let mut notes = Vec::new();
+    if let Some(history) = table.first_run.and_then(|record| record.history.as_deref()) {
+        let of_first_run = words::history::notes(history).into_iter();
+        notes.extend(of_first_run.map(|note| format!("without faults: {note}")));
+    }
+    for (note, runs) in table.notes.iter().take(NOTES_MAX) {
+        notes.push(format!("in {}: {note}", plural(*runs, "run")));
     }
     notes.extend(late_note(row));
     if table.unrepeated > 0 {

@@ -17,7 +17,7 @@ fn shop_with(outputs: &str) -> Project {
 }
 
 fn sweep(project: &Project, case: &str, exit_code: i32) -> String {
-    let command = [&["sweep", "shop.toml", "--case", case], &CRASHES[..]].concat();
+    let command = [&["sweep", "shop.toml", "--all", "--case", case], &CRASHES[..]].concat();
     project.aftermath(&command).exits(exit_code).stdout
 }
 

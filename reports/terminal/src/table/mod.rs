@@ -9,6 +9,7 @@ mod services;
 mod step_grid;
 mod streams;
 mod swept;
+mod swept_brief;
 mod systems;
 mod text;
 
@@ -25,6 +26,7 @@ use aftermath_record::summary::{Report, Row, by_scenario};
 use aftermath_record::words::{full_run_name, plural, shown_case, with_title};
 use std::collections::BTreeSet;
 use std::path::Path;
+pub use swept::Detail;
 pub use text::write;
 use text::{RED, paragraph};
 
@@ -43,6 +45,11 @@ pub fn render(report: &Report, colour: bool) -> String {
 /// As [`render`], for a screen, and for a report that is stored in `folder`, so that the paths of
 /// logs can be opened. Tables fit the screen; [`Screen::fit`] wraps the sentences.
 pub fn render_in(report: &Report, folder: &Path, screen: Screen) -> String {
+    render_with(report, folder, Detail::Full, screen)
+}
+
+/// As [`render_in`], with this much of each sweep of real programs.
+pub fn render_with(report: &Report, folder: &Path, detail: Detail, screen: Screen) -> String {
     let colour = screen.colour;
     let mut text =
         Systems::of(report).map_or_else(String::new, |compared| systems::render(&compared, screen));
@@ -64,16 +71,21 @@ pub fn render_in(report: &Report, folder: &Path, screen: Screen) -> String {
         if !outputs.is_empty() || !histories.is_empty() {
             text.push('\n');
         }
-        text += &swept::render(rows, screen);
         let swept: Vec<Row> = rows.iter().filter(|row| row.is_swept()).cloned().collect();
-        text += &outputs::of_sweep(&swept, screen);
+        text += &match detail {
+            Detail::Brief => swept_brief::render(&swept, screen),
+            Detail::Full => swept::render(rows, screen) + &outputs::of_sweep(&swept, screen),
+        };
     }
     text.push_str(&checks(&report.cases, screen));
     text.push_str(&failures(report, folder, colour));
     if report.runs == 0 {
         text.push_str("no runs\n");
     }
-    text.push_str(&cells::missing(report).map_or_else(String::new, |said| format!("{said}\n")));
+    // The headline of a sweep says so too.
+    if detail == Detail::Full {
+        text.push_str(&cells::missing(report).map_or_else(String::new, |said| format!("{said}\n")));
+    }
     let end = text.trim_end().len();
     text.truncate(end);
     text.push('\n');

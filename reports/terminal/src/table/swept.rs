@@ -19,17 +19,19 @@ const SIGHTINGS_MAX: usize = 6;
 /// The characters of the longest word in a finding. A line cannot wrap within a word.
 const FINDING_WORD_MAX: usize = 64;
 
+/// How much of a sweep is printed.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Detail {
+    Brief,
+    /// Also its tables, the steps of each finding, and the notes on its method.
+    Full,
+}
+
 /// Everything about the swept cases among the rows of a scenario. The verdicts and findings of all
 /// cases come before the first table.
 pub(super) fn render(rows: &[Row], screen: Screen) -> String {
     let cases = words::worst_first(rows);
-    let mut text = String::new();
-    for (row, table) in &cases {
-        text += &paragraph(&name(row), 0, BOLD, screen.colour);
-        text += &paragraph(&words::headline(table), 2, BOLD, screen.colour);
-        text += &findings(table, screen);
-        text += "\n";
-    }
+    let mut text = verdicts(&cases, Detail::Full, screen);
     for (row, table) in &cases {
         if cases.len() > 1 {
             text += &paragraph(&format!("steps of {}", name(row)), 0, BOLD, screen.colour);
@@ -39,15 +41,35 @@ pub(super) fn render(rows: &[Row], screen: Screen) -> String {
     text
 }
 
+/// The headline and the findings of each case.
+pub(super) fn verdicts(cases: &[(&Row, StepTable)], detail: Detail, screen: Screen) -> String {
+    let mut text = String::new();
+    for (row, table) in cases {
+        text += &paragraph(&name(row), 0, BOLD, screen.colour);
+        text += &paragraph(&words::headline(table), 2, BOLD, screen.colour);
+        text += &findings(table, detail, screen);
+        text += "\n";
+    }
+    text
+}
+
 fn name(row: &Row) -> String {
     format!("{}, {}", scenario_title(std::slice::from_ref(row)), shown_case(&row.case))
 }
 
-fn findings(table: &StepTable, screen: Screen) -> String {
+fn findings(table: &StepTable, detail: Detail, screen: Screen) -> String {
     let findings = table.findings();
     let mut text = String::new();
     for (index, found) in findings.iter().enumerate().take(FINDINGS_MAX) {
-        text += &finding(index, found, screen);
+        if detail == Detail::Brief && found.example.is_accepted() {
+            if index == 0 || !findings[index - 1].example.is_accepted() {
+                text += "\n";
+            }
+            let line = format!("{} {}", words::number(index), words::standing(found));
+            text += &paragraph(&line, 2, DIM, screen.colour);
+        } else {
+            text += &finding(index, found, detail, screen);
+        }
     }
     if findings.len() > FINDINGS_MAX {
         let more = plural((findings.len() - FINDINGS_MAX) as u64, "more finding");
@@ -83,7 +105,7 @@ fn steps(row: &Row, table: &StepTable, screen: Screen) -> String {
     text + "\n"
 }
 
-fn finding(index: usize, finding: &Finding, screen: Screen) -> String {
+fn finding(index: usize, finding: &Finding, detail: Detail, screen: Screen) -> String {
     let outcome = finding.example;
     let colour = screen.colour;
     let mark = words::finding(outcome);
@@ -94,8 +116,14 @@ fn finding(index: usize, finding: &Finding, screen: Screen) -> String {
     let line = format!("  {}\n", paint(&clean(&sentence.text), sentence.style, colour));
     let mut text = format!("\n{}", screen.fit(&line).replace('\u{a0}', " "));
     text.extend(open_reason(&outcome.record).map(|reason| lines(&reason, 4, "", colour)));
-    text += &paragraph(&words::standing(finding), 4, DIM, colour);
-    if let Some(Sightings { title, lines }) = words::sightings(finding) {
+    let mut standing = words::standing(finding);
+    if detail == Detail::Brief {
+        standing += &format!(", seen in {}", plural(finding.runs(), "run"));
+    }
+    text += &paragraph(&standing, 4, DIM, colour);
+    if detail == Detail::Full
+        && let Some(Sightings { title, lines }) = words::sightings(finding)
+    {
         text += &paragraph(&title, 4, DIM, colour);
         for line in lines.iter().take(SIGHTINGS_MAX) {
             text += &paragraph(&shortened(line, FINDING_WORD_MAX), 6, DIM, colour);

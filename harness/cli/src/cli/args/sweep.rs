@@ -101,7 +101,7 @@ pub struct SweepArgs {
     /// Folder for the results, the report, and scenarios that reproduce violations
     #[arg(long, value_name = "DIR", default_value = "aftermath-out")]
     pub out: PathBuf,
-    /// Print every row of the table
+    /// Print all tables, with every row
     #[arg(long)]
     pub all: bool,
     /// Print tables, or one JSON line per run; for strategies, one per cell of the table
@@ -113,9 +113,9 @@ pub struct SweepArgs {
 const AFTER_HELP: &str = "\
 For an application or a deterministic cluster, a run without faults lists the steps: the
 requests, inputs, changes of files and syncs. Each step then gets a crash, a lost reply if it has
-a reply, and a power loss if its node writes files. The table shows what each fault lost,
-duplicated or left stuck, and each finding gets a scenario in points/. `aftermath report` merges
-the folders of shards.
+a reply, and a power loss if its node writes files. The likeliest runs come first. Each finding is
+printed at once, and gets a scenario in points/. After a limit or a kill, the same command resumes,
+unless the programs have changed. `aftermath report` merges the folders of shards.
 
 For a strategy, a protocol point lies between any two effects of a handler on a machine that may
 fail: a replica of a protected operator, or a coordinator. At each point, one run crashes the

@@ -16,7 +16,7 @@ use aftermath_record::summary::{Report, Row};
 use aftermath_reports::write;
 use aftermath_runner::sweep::programs::{ProgramSweep, ProgramSweepOptions};
 use aftermath_scenario::config::AnyCase;
-use aftermath_terminal::table;
+use aftermath_terminal::table::{self, Detail};
 use std::io::Write;
 use std::num::NonZeroUsize;
 use std::sync::Mutex;
@@ -127,7 +127,8 @@ fn write_result(
 ) -> Result<Report, UsageError> {
     let out = &args.out;
     let report = Report::of(records, &[]);
-    output.print(&table::render_in(&report, out, screen()));
+    let detail = if args.all { Detail::Full } else { Detail::Brief };
+    output.print(&table::render_with(&report, out, detail, screen()));
     let lines = |file: &mut dyn Write| file.write_all(records_jsonl(records).as_bytes());
     let page = write::write_report(out, &report, lines).map_err(wrong)?;
     output.print_records(out)?;
