@@ -28,10 +28,11 @@ impl KnownFinding {
     }
 
     /// Whether it has each kind of harm at that place. The size depends on the input that a fault
-    /// meets, so the largest at any of its places is the limit.
+    /// meets, so the largest of the same fault at any place is the limit.
     pub fn accepts(&self, seen: &Symptom) -> bool {
         let Some(own) = self.at_place_of(seen) else { return false };
-        let limit = |kind: &String| self.symptoms.iter().filter_map(|it| it.harm.get(kind)).max();
+        let of_fault = self.symptoms.iter().filter(|it| it.fault == seen.fault);
+        let limit = |kind: &String| of_fault.clone().filter_map(|it| it.harm.get(kind)).max();
         let mut harm = seen.harm.iter();
         harm.all(|(kind, size)| {
             self.symptoms[own].harm.contains_key(kind) && Some(size) <= limit(kind)
@@ -64,6 +65,7 @@ mod tests {
         let text = String::new;
         let symptoms = vec![
             symptom("process-crash", "a", &[("lost in orders", 1), ("lost in lines", 2)]),
+            symptom("power-loss", "a", &[("lost in orders", 40)]),
             symptom("process-crash", "b", &[("lost in lines", 1)]),
         ];
         let known = KnownFinding {

@@ -6,10 +6,9 @@
 mod entry;
 mod file;
 
-use aftermath_record::evidence::Unproven;
 use aftermath_record::files::write_whole;
 use aftermath_record::program_steps::KnownAs;
-use aftermath_record::record::{Record, Status};
+use aftermath_record::record::Record;
 use aftermath_record::summary::findings::Finding;
 use aftermath_record::summary::symptom::Symptom;
 use aftermath_record::summary::{Report, Row};
@@ -63,7 +62,7 @@ impl KnownFindings {
     pub fn mark(&self, record: &mut Record) {
         let own =
             self.findings.iter().filter(|it| it.is_of(&record.run.scenario, &record.run.case));
-        let known = Symptom::of(record).filter(|_| can_be_accepted(record)).and_then(|seen| {
+        let known = Symptom::of(record).filter(|_| Symptom::is_evidence(record)).and_then(|seen| {
             let at_place = own.clone().filter(|finding| finding.at_place_of(&seen).is_some());
             let finding = at_place.min_by_key(|finding| !finding.accepts(&seen))?;
             let is_worse = !finding.accepts(&seen);
@@ -84,9 +83,9 @@ impl KnownFindings {
         let mut blessed = BlessedFindings::default();
         for row in &Report::of(records, &[]).rows {
             let Some(table) = row.step_table() else { continue };
-            let (findings, failed): (Vec<_>, Vec<_>) =
-                table.findings().into_iter().partition(|it| can_be_accepted(&it.example.record));
-            let is_whole = !table.is_incomplete() && table.runs() > 0 && failed.is_empty();
+            let mut findings = table.findings();
+            findings.retain(|finding| Symptom::is_evidence(&finding.example.record));
+            let is_whole = table.has_tried_everything();
             for known in &mut self.findings {
                 if is_whole
                     && known.is_of(&row.scenario, &row.case)
@@ -132,10 +131,4 @@ impl KnownFindings {
             self.findings[index].add(symptom);
         }
     }
-}
-
-/// A run that could not be made, or whose fault never came, has shown nothing about the program.
-fn can_be_accepted(record: &Record) -> bool {
-    record.status == Status::Broken
-        || (!record.faults.is_empty() && record.unproven != Some(Unproven::Failed))
 }

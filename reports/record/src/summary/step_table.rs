@@ -194,9 +194,17 @@ impl<'a> StepTable<'a> {
         self.outcome_of(|outcome| !outcome.is_accepted())
     }
 
+    /// Whether every planned fault has been injected and judged, so that a finding which the sweep
+    /// lacks is gone.
+    pub fn has_tried_everything(&self) -> bool {
+        let mut outcomes = self.cells().flat_map(|cell| &cell.outcomes);
+        self.outcome_of(|_| false) == SweepOutcome::Held
+            && outcomes.all(|it| Symptom::is_evidence(&it.record))
+    }
+
     /// The findings of the baseline that no run has met. A part of a sweep cannot tell.
     pub fn unseen_findings(&self) -> Vec<&str> {
-        if self.is_incomplete() || self.runs() == 0 {
+        if !self.has_tried_everything() {
             return Vec::new();
         }
         let outcomes = self.cells().flat_map(|cell| &cell.outcomes);

@@ -2,6 +2,7 @@
 //!
 //! Baselines store symptoms, so their words must not change.
 
+use crate::format::evidence::Unproven;
 use crate::format::history::{History, kind};
 use crate::format::record::{Record, Status};
 use crate::words::step_run::{effects, open_reason};
@@ -43,6 +44,18 @@ impl Symptom {
         })
     }
 
+    /// Whether a run has shown anything about the program. One that could not be made has not, and
+    /// neither has one whose fault never came.
+    pub fn is_evidence(record: &Record) -> bool {
+        let has_faults =
+            |history: &History| history.steps.faults.len() >= history.steps.trial.len();
+        record.status != Status::Inconclusive
+            || (record.unproven != Some(Unproven::Failed)
+                && record.unreached.is_empty()
+                && !record.faults.is_empty()
+                && record.history.as_deref().is_some_and(has_faults))
+    }
+
     /// Four hexadecimal digits that stand for all but the sizes.
     pub(crate) fn tag(&self) -> String {
         let texts = [&self.fault, &self.place].into_iter().chain(self.harm.keys());
@@ -54,9 +67,9 @@ impl Symptom {
 fn harm(record: &Record, history: &History) -> BTreeMap<String, u64> {
     let outputs = history.application.as_ref().map_or(&[][..], |run| &run.outputs);
     let mut harm = BTreeMap::new();
-    // Without a violation, it may be an allowed anomaly that has missed a demand.
-    let has_violation = history.violations().next().is_some();
-    for anomaly in history.anomalies.iter().filter(|it| !it.allowed || !has_violation) {
+    // An anomaly that the claim allows can still miss what `--guarantee` demands.
+    let counts_all = record.missed_demand().is_some() || history.violations().next().is_none();
+    for anomaly in history.anomalies.iter().filter(|it| !it.allowed || counts_all) {
         let size = history.size_of(anomaly);
         match outputs.iter().find(|output| Some(&output.name) == anomaly.output.as_ref()) {
             Some(output) if anomaly.kind == kind::WRONG && !output.wrong_columns.is_empty() => {
@@ -77,6 +90,9 @@ fn harm(record: &Record, history: &History) -> BTreeMap<String, u64> {
         } else if output.observed.is_none() {
             harm.insert(format!("no verdict on {}", output.name), 1);
         }
+    }
+    if let Some(doubt) = record.unproven.filter(|_| record.status == Status::Broken) {
+        harm.insert(format!("unproven: {doubt:?}").to_lowercase(), 1);
     }
     let reason = match &history.last_error {
         Some(error) => error.kind.clone(),
