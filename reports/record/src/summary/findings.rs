@@ -46,7 +46,7 @@ impl Finding<'_> {
     /// A name that stays the same as long as its example has the same place and harm:
     /// "lost-charges-3f2a".
     pub fn name(&self) -> String {
-        if let Some(known) = self.example.known().filter(|known| !known.is_worse) {
+        if let Some(known) = self.example.known() {
             return known.name.clone();
         }
         let worst = self.example.effects.iter().min_by_key(|effect| Severity::of(effect));
