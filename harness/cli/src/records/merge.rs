@@ -67,9 +67,13 @@ fn identity(record: &Record) -> RunIdentity {
 }
 
 /// The part of a record that is the same in all records of a run. The path of the scenario may
-/// differ.
+/// differ, and so may the baseline of a sweep whose shards were blessed in turn.
 fn result_of(record: &Record) -> Record {
-    Record { replay: String::new(), ..record.clone() }
+    let mut result = Record { replay: String::new(), ..record.clone() };
+    if let Some(plan) = result.history.as_mut().and_then(|history| history.steps.sweep.as_mut()) {
+        plan.known_findings.clear();
+    }
+    result
 }
 
 /// Whether both are the first run of one sweep, and only `whole` has planned the runs at its timers.
