@@ -410,7 +410,7 @@ pub fn left_out(table: &StepTable) -> Vec<String> {
     }
     if table.unsurveyed_timers > 0 {
         let timers = plural(table.unsurveyed_timers, "timer");
-        clauses.push(format!("the steps of {timers}, because the sweep was cut short"));
+        clauses.push(format!("the steps of {timers}, which the sweep has not listed yet"));
     }
     if table.lacks_plan {
         clauses.push(

@@ -166,7 +166,7 @@ pub struct SweepPlan {
     /// Whether the sweep had `--second`.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub has_second_faults: bool,
-    /// The number of timers whose steps the plan lacks, because the sweep was cut short.
+    /// The number of timers whose steps the plan lacks, as when the sweep was cut short.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub unsurveyed_timers: u64,
     /// The names of the baseline's findings that a whole sweep with these options has had.

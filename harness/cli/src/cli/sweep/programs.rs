@@ -14,7 +14,7 @@ use aftermath_record::record::Record;
 use aftermath_record::summary::step_table::SweepOutcome;
 use aftermath_record::summary::{Report, Row};
 use aftermath_reports::write;
-use aftermath_runner::sweep::programs::{ProgramSweep, ProgramSweepOptions};
+use aftermath_runner::sweep::programs::{ProgramSweep, ProgramSweepOptions, SurveyedCase};
 use aftermath_scenario::config::AnyCase;
 use aftermath_terminal::table::{self, Detail};
 use std::io::Write;
@@ -88,7 +88,14 @@ pub fn sweep(request: &Request) -> Result<Exit, UsageError> {
             return Ok(Exit::Interrupted);
         }
     }
-    Ok(output.exit(exit(args, &report, cut_in.is_some())))
+    let lacks_timers = cut_in.is_none() && cases.iter().any(SurveyedCase::has_unsurveyed_timers);
+    if lacks_timers {
+        complain("inconclusive: the run that lists the steps of a timer has failed\n");
+    }
+    Ok(output.exit(match exit(args, &report, cut_in.is_some()) {
+        Exit::Held if lacks_timers => Exit::Inconclusive,
+        exit => exit,
+    }))
 }
 
 fn options(request: &Request) -> Result<ProgramSweepOptions, String> {

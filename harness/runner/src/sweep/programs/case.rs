@@ -185,7 +185,7 @@ impl<'a> CaseSweep<'a> {
     }
 
     /// Plans the trials at the steps that an application makes only after its inputs. It plans those
-    /// of all timers or, if it `must_stop`, of none.
+    /// of all timers or, if it `must_stop` or a run fails, of none.
     pub fn survey_timers(
         &self,
         survey: &mut CaseSurvey,
@@ -195,7 +195,8 @@ impl<'a> CaseSweep<'a> {
         let Some(application) = &self.spec.application else { return };
         let run_with = |timing| {
             let run = || self.run(&self.case_timed(timing), 0, &RealRuns::default()).1;
-            (!must_stop()).then(|| (timing, run()))
+            // A run that aftermath has failed to make is empty.
+            (!must_stop()).then(|| (timing, run())).filter(|(_, run)| *run != Recorded::default())
         };
         let meet = |index: usize| {
             let timer = &survey.timers[index];

@@ -292,7 +292,7 @@ impl<'a> ProgramSweep<'a> {
         }
     }
 
-    /// Returns whether all timers have been surveyed.
+    /// Returns whether the sweep goes on. It does without the timers whose survey has failed.
     fn survey_timers(
         &self,
         cases: &mut [SurveyedCase],
@@ -304,7 +304,7 @@ impl<'a> ProgramSweep<'a> {
             sweep.survey_timers(&mut case.survey, jobs, || self.must_stop(observer));
         }
         self.report_plans(cases, observer);
-        !cases.iter().any(SurveyedCase::has_unsurveyed_timers)
+        !(cases.iter().any(SurveyedCase::has_unsurveyed_timers) && self.must_stop(observer))
     }
 
     /// The runs of a phase, each with the index of its case. The cases take turns.
@@ -316,6 +316,8 @@ impl<'a> ProgramSweep<'a> {
                 SweepPhase::FirstPass => self.single_runs(index, plan).first_pass,
                 SweepPhase::Timers => Vec::new(),
                 SweepPhase::OtherRuns => self.single_runs(index, plan).others,
+                // The strata of pairs depend on the whole plan.
+                SweepPhase::Pairs if case.has_unsurveyed_timers() => Vec::new(),
                 SweepPhase::Pairs => {
                     let most = part(self.options.pairs, index, cases.len());
                     pair_runs(
