@@ -9,8 +9,10 @@ use crate::hash::TraceHash;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, Metadata};
 use std::hash::{Hash, Hasher};
+use std::io;
 use std::path::Path;
 use std::sync::{Mutex, MutexGuard};
+use std::time::Duration;
 
 /// Python writes this folder during a run. It checks each file there against its source, and so the
 /// source is a dependency.
@@ -46,6 +48,13 @@ pub fn of_command() -> MutexGuard<'static, Option<Dependencies>> {
 }
 
 impl Dependencies {
+    /// A file that has changed since a run used it.
+    pub fn changed_file(&self) -> Option<&Path> {
+        // A new name in a folder is mostly a log or a file of an editor.
+        let mut files = self.files.iter().filter(|(used, _)| !used.path.is_dir());
+        files.find(|(used, earlier)| stamp(used) != **earlier).map(|(used, _)| &*used.path)
+    }
+
     /// Adds the files of a run that has just ended. `start` describes a file that was written just
     /// before it began.
     pub fn add_files(&mut self, uses: Vec<FileUse>, start: &Metadata) {
@@ -87,13 +96,22 @@ pub fn stamp(FileUse { path, access }: &FileUse) -> u64 {
 fn has_changed_since(FileUse { path, access }: &FileUse, start: &Metadata) -> bool {
     let is_newer =
         |path: &Path| fs::metadata(path).is_ok_and(|it| changed_at(&it) > changed_at(start));
+    let is_new_link = |it: Metadata| it.is_symlink() && changed_at(&it) > changed_at(start);
+    if path.ancestors().any(|it| it.symlink_metadata().is_ok_and(is_new_link)) {
+        return true;
+    }
     // The removal of a file shows in the folder that is left.
     let Some(existing) = path.ancestors().find(|it| it.exists()) else { return false };
     if !existing.is_dir() {
         return is_newer(existing);
     }
     let needs_names = existing != path || *access != Access::Looked;
-    needs_names && is_newer(existing) && !is_newer(&existing.join(BYTECODE))
+    // Creating a folder gives it and its parent the same time, to within a tick of the clock.
+    let is_by_python = || {
+        let created = existing.join(BYTECODE).metadata()?.created()?;
+        io::Result::Ok(existing.metadata()?.modified()? <= created + Duration::from_millis(10))
+    };
+    needs_names && is_newer(existing) && !is_by_python().unwrap_or(false)
 }
 
 /// Unlike the time of modification, this cannot be set back, as installers do.

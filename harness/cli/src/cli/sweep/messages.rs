@@ -4,7 +4,6 @@ use super::watch::SweepWatch;
 use crate::cli::args::SweepArgs;
 use crate::cli::selection::jobs;
 use aftermath_core::dependencies::{self, DependencyDoubt};
-use aftermath_core::finding::Access;
 use aftermath_core::oversight;
 use aftermath_record::words::plural;
 use aftermath_runner::judge::record::quote;
@@ -95,16 +94,11 @@ pub fn how_to_resume() -> String {
     format!("it cannot be resumed from here, because {why}")
 }
 
-/// Warns if a file that the programs read was edited between two of their runs.
+/// Says so if a file of the programs has been edited since a run used it.
 pub fn edit_warning() -> Option<String> {
-    let Some(DependencyDoubt::Changed(used)) = dependencies::of_command().as_ref()?.doubt.clone()
-    else {
-        return None;
-    };
-    (used.access != Access::Looked && used.path.is_file()).then(|| {
-        format!(
-            "warning: {} changed during the sweep, so its runs may have tested different programs\n",
-            used.path.display()
-        )
-    })
+    let dependencies = dependencies::of_command();
+    let file = dependencies.as_ref()?.changed_file()?.display();
+    Some(format!(
+        "warning: {file} changed during the sweep, so its runs may have tested different programs; run it again\n"
+    ))
 }

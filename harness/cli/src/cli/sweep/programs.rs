@@ -55,11 +55,19 @@ pub fn sweep(request: &Request) -> Result<Exit, UsageError> {
     let collector =
         RunCollector { request, sweep: &sweep, watch: &watch, known, collected: Mutex::default() };
     let cut_in = sweep.run(&mut cases, jobs(args.jobs), &collector);
-    let collected = collector.collected.into_inner().expect("no run panicked");
+    let mut collected = collector.collected.into_inner().expect("no run panicked");
     drop(watch);
 
+    let done = collected.records.len().saturating_sub(cases.len());
+    let edit = messages::edit_warning();
+    let is_stale = edit.is_some() && reused > 0;
+    if is_stale {
+        for run in sweep.reused_runs() {
+            collected.records.remove(&run);
+        }
+    }
     let mut records = Vec::from_iter(collected.records.into_values());
-    let blesses = args.bless && !stop.load(Ordering::SeqCst);
+    let blesses = args.bless && !is_stale && !stop.load(Ordering::SeqCst);
     let blessed = if blesses { baseline::bless(request, &mut records) } else { Ok(String::new()) };
     let mut output = Output::in_format(args.format);
     let report = write_result(args, &records, &mut output)?;
@@ -69,13 +77,12 @@ pub fn sweep(request: &Request) -> Result<Exit, UsageError> {
     for (index, _) in cases.iter().enumerate().filter(|(_, case)| case.lacks_steps()) {
         complain(&messages::no_steps(args, sweep.case_name(index)));
     }
-    complain(&messages::edit_warning().unwrap_or_default());
+    complain(&edit.unwrap_or_default());
     if let Some(phase) = cut_in {
         let opening = match collected.stopped_by {
             Some(option) if !stop.load(Ordering::SeqCst) => format!("stopped by {option}"),
             _ => "interrupted".to_string(),
         };
-        let done = records.len() - cases.len();
         let advice = match collected.stopped_by {
             Some("--fail-fast") => "omit that option to make the other runs".to_string(),
             Some(_) if done == reused => {
@@ -93,7 +100,7 @@ pub fn sweep(request: &Request) -> Result<Exit, UsageError> {
         complain("inconclusive: the run that lists the steps of a timer has failed\n");
     }
     Ok(output.exit(match exit(args, &report, cut_in.is_some()) {
-        Exit::Held if lacks_timers => Exit::Inconclusive,
+        Exit::Held if lacks_timers || is_stale => Exit::Inconclusive,
         exit => exit,
     }))
 }

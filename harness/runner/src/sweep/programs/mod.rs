@@ -228,6 +228,11 @@ impl<'a> ProgramSweep<'a> {
         Ok(resumption)
     }
 
+    /// The runs that [`ProgramSweep::resume`] has taken over, as the index of the case and the stratum.
+    pub fn reused_runs(&self) -> impl Iterator<Item = (usize, u32)> {
+        self.earlier.runs.iter().map(|run| (run.case, run.record.run.stratum.unwrap_or(0)))
+    }
+
     /// A hash of all that the runs depend on apart from files; `None` if that is not known.
     fn key(&self, cases: &[SurveyedCase]) -> Option<u64> {
         let mut hash = TraceHash::default();
