@@ -199,7 +199,12 @@ fn is_at_same_position(one: &Seen, other: &Seen) -> bool {
 /// Whether the program comes to the position of `later` right after that of `earlier`, or after a
 /// step for which `earlier` stands.
 fn follows(later: &Seen, earlier: &Seen) -> bool {
-    let Some(previous) = &later.outcome.progress.previous else { return false };
+    let Some(previous) = &later.outcome.progress.previous else {
+        // The receipt of the first input has no position, and comes right before the first one.
+        return earlier.outcome.ending.status() == Status::Broken
+            && earlier.outcome.progress.at.is_none()
+            && later.outcome.progress.at.is_some();
+    };
     let is_previous = |step: &&str| {
         let peer = step.strip_prefix(&previous.point);
         peer.is_some_and(|peer| peer.is_empty() || peer.starts_with(" to "))
