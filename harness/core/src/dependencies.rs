@@ -48,10 +48,14 @@ pub fn of_command() -> MutexGuard<'static, Option<Dependencies>> {
 }
 
 impl Dependencies {
-    /// A file that has changed since a run used it.
-    pub fn changed_file(&self) -> Option<&Path> {
+    /// A file that has changed since a run used it. Without `even_if_unread`, a file that runs have
+    /// only looked at or written to does not count.
+    pub fn changed_file(&self, even_if_unread: bool) -> Option<&Path> {
+        let read = self.files.keys().filter(|used| even_if_unread || used.access != Access::Looked);
+        let read = BTreeSet::from_iter(read.map(|used| &used.path));
         // A new name in a folder is mostly a log or a file of an editor.
-        let mut files = self.files.iter().filter(|(used, _)| !used.path.is_dir());
+        let mut files =
+            self.files.iter().filter(|(used, _)| read.contains(&used.path) && !used.path.is_dir());
         files.find(|(used, earlier)| stamp(used) != **earlier).map(|(used, _)| &*used.path)
     }
 
@@ -82,7 +86,9 @@ pub fn stamp(FileUse { path, access }: &FileUse) -> u64 {
     fs::read_link(path).ok().hash(&mut hash);
     match fs::metadata(path) {
         Err(_) => "missing".hash(&mut hash),
-        Ok(file) if !file.is_dir() => (file.len(), changed_at(&file), inode(&file)).hash(&mut hash),
+        // A socket has no content. gunicorn makes one in `$HOME` at each start.
+        Ok(other) if !other.is_file() && !other.is_dir() => "missing".hash(&mut hash),
+        Ok(file) if file.is_file() => (file.len(), changed_at(&file), inode(&file)).hash(&mut hash),
         Ok(_) if *access == Access::Looked => "folder".hash(&mut hash),
         Ok(_) => {
             let names = fs::read_dir(path).into_iter().flatten().flatten().map(|it| it.file_name());
@@ -103,9 +109,9 @@ fn has_changed_since(FileUse { path, access }: &FileUse, start: &Metadata) -> bo
     // The removal of a file shows in the folder that is left.
     let Some(existing) = path.ancestors().find(|it| it.exists()) else { return false };
     if !existing.is_dir() {
-        return is_newer(existing);
+        return existing.is_file() && is_newer(existing);
     }
-    let needs_names = existing != path || *access != Access::Looked;
+    let needs_names = *access != Access::Looked;
     // Creating a folder gives it and its parent the same time, to within a tick of the clock.
     let is_by_python = || {
         let created = existing.join(BYTECODE).metadata()?.created()?;
@@ -134,4 +140,25 @@ fn changed_at(file: &Metadata) -> impl Ord + Hash + use<> {
 #[cfg(not(unix))]
 fn inode(_file: &Metadata) -> u64 {
     0
+}
+
+#[cfg(all(test, unix))]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_new_module_changes_the_stamps_but_a_socket_and_bytecode_do_not() {
+        let folder = std::env::temp_dir().join(format!("aftermath-stamps-{}", std::process::id()));
+        fs::create_dir_all(&folder).unwrap();
+        let of = |name: &str, access| stamp(&FileUse { path: folder.join(name), access });
+        let (listing, missing) = (of("", Access::Read), of("new.py", Access::Looked));
+        fs::create_dir(folder.join(BYTECODE)).unwrap();
+        assert_eq!(of("", Access::Read), listing);
+        fs::write(folder.join("new.py"), "").unwrap();
+        assert_ne!(of("", Access::Read), listing);
+        assert_ne!(of("new.py", Access::Looked), missing);
+        std::os::unix::net::UnixListener::bind(folder.join("ctl")).unwrap();
+        assert_eq!(of("ctl", Access::Looked), missing);
+        fs::remove_dir_all(&folder).unwrap();
+    }
 }

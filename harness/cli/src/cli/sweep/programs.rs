@@ -59,7 +59,7 @@ pub fn sweep(request: &Request) -> Result<Exit, UsageError> {
     drop(watch);
 
     let done = collected.records.len().saturating_sub(cases.len());
-    let edit = messages::edit_warning();
+    let edit = messages::edit_warning(reused > 0);
     let is_stale = edit.is_some() && reused > 0;
     if is_stale {
         for run in sweep.reused_runs() {
