@@ -83,9 +83,13 @@ impl CallImpact {
 
 /// Whether a call probably changes something that outlives its connection.
 pub fn changes_something(point: &Point) -> bool {
-    // `SET` without a key is that of SQL.
+    // `SET` without a key is that of SQL. A whole `MULTI` block changes what its commands change.
+    let has_block = commands(point).any(|command| command == "MULTI");
     let is_idle = |command: &str| {
-        command == "SET" || READS.contains(&verb(command)) || SETTINGS.contains(&verb(command))
+        command == "SET"
+            || (has_block && command == "EXEC")
+            || READS.contains(&verb(command))
+            || SETTINGS.contains(&verb(command))
     };
     match &point.action {
         Action::Send(Message::Named(_)) => !commands(point).all(is_idle),
