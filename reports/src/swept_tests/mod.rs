@@ -353,7 +353,7 @@ fn the_run_with_the_largest_loss_stands_for_its_cell() {
     violate(&mut records[4], kind::LOST, 2, &["8", "9"]);
     let text = terminal(&records);
     assert_says(&text, "XACK orders to queue1 10 ✕ 2 lost");
-    assert_says(&text, "values 8 and 9 lost seen in 2 runs");
+    assert_says(&text, "values 8 and 9 lost lost-7ca9 seen in 2 runs");
     assert_says(&text, "aftermath replay out/points/1-4.toml");
     assert!(!text.contains("value 7"), "{text}");
 }
