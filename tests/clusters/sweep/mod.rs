@@ -32,6 +32,7 @@ fn a_bug_on_a_rare_path_is_found_at_its_step_and_replays() {
     }
     let merged = scratch.at("merged");
     let ran = aftermath(&["report", &shards[0], &shards[1], "--out", &merged, "--strict"]).exits(1);
+    assert!(!ran.stderr.contains("does not link"), "{}", ran.stderr);
     let printed = ran.unwrapped();
     assert!(
         printed.contains("crashed after LREM taken, before SADD paid: value 7 lost"),

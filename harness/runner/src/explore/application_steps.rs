@@ -121,7 +121,7 @@ impl<'a> SteppedApplication<'a> {
                 is_partial,
             });
             record.conditions.input_too_short = is_cut_short;
-            real.rewrite_record(&self.subject(self.case), record);
+            real.rewrite_record(record);
         }
         Some(steps)
     }

@@ -91,10 +91,17 @@ impl RealRuns {
     }
 
     /// Replaces the record of a run that has been written.
-    #[cfg(feature = "applications")]
-    pub(super) fn rewrite_record(&self, subject: &RecordedSubject, record: &Record) {
-        let id = RunId { seed: record.run.seed, stratum: record.run.stratum };
-        self.add_file(subject, id, RECORD_FILE, &jsonl(slice::from_ref(record)));
+    pub fn rewrite_record(&self, record: &Record) {
+        let folder = record.history.as_ref().and_then(|history| history.folder.as_ref());
+        let Some(folder) = self.out.as_ref().zip(folder).map(|(out, own)| out.join(own)) else {
+            return;
+        };
+        if folder.exists()
+            && let Err(error) =
+                write_whole(&folder.join(RECORD_FILE), &jsonl(slice::from_ref(record)))
+        {
+            self.note_unwritten(&folder, &error);
+        }
     }
 
     /// Adds the file with the charges of a run to the command that replays it, if it has one.

@@ -115,6 +115,7 @@ impl SweepObserver for RunCollector<'_> {
                 collected.stopped_by.get_or_insert("--fail-fast");
             }
         }
+        self.sweep.folders().rewrite_record(&record);
         collected.records.insert((case, stratum), record);
     }
 

@@ -67,8 +67,15 @@ pub fn sweep(request: &Request) -> Result<Exit, UsageError> {
         }
     }
     let mut records = Vec::from_iter(collected.records.into_values());
-    let blesses = args.bless && !is_stale && !stop.load(Ordering::SeqCst);
-    let blessed = if blesses { baseline::bless(request, &mut records) } else { Ok(String::new()) };
+    let mut blessed = Ok(String::new());
+    if args.bless && (is_stale || stop.load(Ordering::SeqCst)) {
+        blessed = Ok("the baseline was not written\n".to_string());
+    } else if args.bless {
+        blessed = baseline::bless(request, &mut records);
+        for record in &records {
+            sweep.folders().rewrite_record(record);
+        }
+    }
     let mut output = Output::in_format(args.format);
     let report = write_result(args, &records, &mut output)?;
     output.tell(&blessed?);
