@@ -119,9 +119,11 @@ pub(super) fn respond(
 }
 
 fn is_disk_full() -> bool {
-    let disk = nix::sys::statvfs::statvfs(&std::env::temp_dir());
+    let Ok(disk) = nix::sys::statvfs::statvfs(&std::env::temp_dir()) else { return false };
+    let is_root = nix::unistd::geteuid().is_root();
+    let free = if is_root { disk.blocks_free() } else { disk.blocks_available() };
     // A file system without a limit reports no blocks at all.
-    disk.is_ok_and(|it| it.blocks() > 0 && it.blocks_available() < FREE_BLOCKS_MIN)
+    disk.blocks() > 0 && free < FREE_BLOCKS_MIN
 }
 
 fn cannot_start(error: io::Error) -> Error {
