@@ -1,6 +1,7 @@
 //! Reads and updates the TOML of known findings. An update keeps what people have written.
 
 use super::entry::KnownFinding;
+use aftermath_core::faults;
 use aftermath_record::summary::symptom::Symptom;
 use serde::Deserialize;
 use std::collections::BTreeSet;
@@ -32,11 +33,9 @@ pub fn parse(text: &str) -> Result<(DocumentMut, Vec<KnownFinding>), String> {
             return Err(format!("it has format {other}, which needs another version of aftermath"));
         }
         None => {
-            return Err(
-                "it has no `format_version`, so it is not the baseline of a sweep; that of \
+            return Err("the baseline of a sweep starts with `format_version = 1`; that of \
                         `aftermath check` is another file"
-                    .to_string(),
-            );
+                .to_string());
         }
     }
     let findings = toml::from_str::<Content>(text).map_err(|error| error.to_string())?.finding;
@@ -45,6 +44,16 @@ pub fn parse(text: &str) -> Result<(DocumentMut, Vec<KnownFinding>), String> {
         findings.iter().find(|it| !names.insert((&it.scenario, &it.case, &it.name)))
     {
         return Err(format!("two findings of one case are named `{}`; rename one", second.name));
+    }
+    for finding in &findings {
+        let mut named = finding.symptoms.iter().flat_map(|it| it.fault.split(", then "));
+        if let Some(unknown) = named.find(|name| faults::ALL.iter().all(|it| it.name != *name)) {
+            return Err(format!(
+                "the finding `{}` has the unknown fault `{unknown}`; write it as in --faults, such as \
+                 `process-crash`",
+                finding.name
+            ));
+        }
     }
     Ok((document, findings))
 }
@@ -119,6 +128,7 @@ symptoms = [
             ("[baseline]\nformat = 3".to_string(), "aftermath check"),
             (STORED.replace("version = 1", "version = 2"), "format 2"),
             (STORED.replace("reason =", "raeson ="), "line 9"),
+            (STORED.replace("process-crash", "crash"), "unknown fault `crash`"),
             (STORED.to_string() + STORED.split_once('\n').unwrap().1, "two findings"),
         ] {
             let error = parse(&text).unwrap_err();

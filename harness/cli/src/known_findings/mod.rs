@@ -30,6 +30,7 @@ pub struct KnownFindings {
 #[derive(Default)]
 pub struct BlessedFindings {
     pub added: Vec<String>,
+    pub worse: Vec<String>,
     pub removed: Vec<String>,
 }
 
@@ -96,8 +97,10 @@ impl KnownFindings {
             }
             for finding in &findings {
                 self.add(row, finding);
-                if !finding.example.is_accepted() {
-                    blessed.added.push(finding.name());
+                match finding.example.known() {
+                    None => blessed.added.push(finding.name()),
+                    Some(known) if known.is_worse => blessed.worse.push(finding.name()),
+                    Some(_) => {}
                 }
             }
         }

@@ -4,7 +4,7 @@ use super::Request;
 use crate::cli::output::{UsageError, wrong};
 use crate::known_findings::{BlessedFindings, KnownFindings};
 use aftermath_record::record::Record;
-use aftermath_record::words::list;
+use aftermath_record::words::{distinct, list};
 use aftermath_runner::judge::record::{demand_of, quote};
 use aftermath_systems::options::format_duration;
 use std::collections::BTreeSet;
@@ -23,8 +23,17 @@ pub fn bless(request: &Request, records: &mut [Record]) -> Result<String, UsageE
     let (Some(mut known), Some(path)) = (read(request)?, &request.args.baseline) else {
         return Ok(String::new());
     };
-    let BlessedFindings { added, removed } = known.bless(records).map_err(wrong)?;
+    let BlessedFindings { added, worse, removed } = known.bless(records).map_err(wrong)?;
     let mut text = format!("baseline: {}\n", path.display());
+    if added.is_empty() && worse.is_empty() && removed.is_empty() {
+        text += "  no finding was added or removed\n";
+    }
+    if !worse.is_empty() {
+        text += &format!(
+            "  accepted more harm for {}; check the `reason`\n",
+            list(distinct(worse.into_iter()))
+        );
+    }
     if !added.is_empty() {
         text += &format!("  accepted {}; write a `reason` for each\n", list(added));
     }

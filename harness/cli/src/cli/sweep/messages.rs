@@ -73,6 +73,9 @@ pub fn announce_resumption(resumption: &Resumption, watch: &SweepWatch) -> usize
             return *runs;
         }
         Resumption::OtherSettings => "an option, the scenario or the environment".to_string(),
+        Resumption::ChangedFile(path) if path.is_dir() => {
+            format!("the list of files in {}", path.display())
+        }
         Resumption::ChangedFile(path) => path.display().to_string(),
     };
     watch.say(&format!("starting anew, because {changed} has changed since the last sweep\n"));
