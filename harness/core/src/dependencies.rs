@@ -62,7 +62,9 @@ impl Dependencies {
     /// Adds the files of a run that has just ended. `start` describes a file that was written just
     /// before it began.
     pub fn add_files(&mut self, uses: Vec<FileUse>, start: &Metadata) {
-        for used in uses {
+        for mut used in uses {
+            // `fstatat` of an open file gives its path with a final slash, under which no file exists.
+            used.path = used.path.components().collect();
             if used.path.iter().any(|part| part == BYTECODE) {
                 continue;
             }
@@ -159,6 +161,11 @@ mod tests {
         assert_ne!(of("new.py", Access::Looked), missing);
         std::os::unix::net::UnixListener::bind(folder.join("ctl")).unwrap();
         assert_eq!(of("ctl", Access::Looked), missing);
+
+        let mut all = Dependencies::default();
+        let opened = FileUse { path: folder.join("new.py/"), access: Access::Looked };
+        all.add_files(vec![opened], &folder.join("ctl").metadata().unwrap());
+        assert_eq!(Vec::from_iter(all.files.into_values()), [of("new.py", Access::Looked)]);
         fs::remove_dir_all(&folder).unwrap();
     }
 }
