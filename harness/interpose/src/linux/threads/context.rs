@@ -5,7 +5,6 @@
 //! real threads, and all their code in between executes on the kernel thread of the run.
 
 use std::arch::naked_asm;
-use std::sync::LazyLock;
 
 /// The value of the futex word while a thread is lent.
 const LENT: u32 = 1;
@@ -13,12 +12,12 @@ const LENT: u32 = 1;
 const HWCAP2_FSGSBASE: u64 = 2;
 
 /// Whether a program may write FS itself, which Linux allows since 5.9, and valgrind does not.
+///
+/// The answer must not be cached behind a lock. A new thread asks before it has joined the run, and
+/// if the run's thread waited for it, real time would decide the order of the simulated threads.
 pub(super) fn is_available() -> bool {
-    static IS_AVAILABLE: LazyLock<bool> = LazyLock::new(|| {
-        // SAFETY: it has no preconditions.
-        unsafe { libc::getauxval(libc::AT_HWCAP2) & HWCAP2_FSGSBASE != 0 }
-    });
-    *IS_AVAILABLE
+    // SAFETY: it has no preconditions.
+    unsafe { libc::getauxval(libc::AT_HWCAP2) & HWCAP2_FSGSBASE != 0 }
 }
 
 macro_rules! save {
