@@ -6,11 +6,12 @@
 
 use crate::finding::{Access, FileUse};
 use crate::hash::TraceHash;
+use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, Metadata};
 use std::hash::{Hash, Hasher};
 use std::io;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::{Mutex, MutexGuard};
 use std::time::Duration;
 
@@ -19,6 +20,33 @@ use std::time::Duration;
 const BYTECODE: &str = "__pycache__";
 
 static OF_COMMAND: Mutex<Option<Dependencies>> = Mutex::new(None);
+
+/// The files of the machine that the programs of one run have named.
+#[derive(Default, Serialize, Deserialize)]
+pub struct FileListing {
+    pub uses: Vec<FileUse>,
+    /// Whether they may have used further files.
+    pub is_partial: bool,
+    /// The files that they have created, removed or opened for writing.
+    written: BTreeSet<PathBuf>,
+    /// Whether they have done more to those than to append.
+    has_overwritten: bool,
+}
+
+impl FileListing {
+    pub fn add_change(&mut self, path: &Path, is_append: bool) {
+        if !is_bytecode(path) {
+            self.written.insert(path.to_string_lossy().into_owned().into());
+            self.has_overwritten |= !is_append;
+        }
+    }
+
+    /// Whether they have changed a file of the machine other than a log, which is only appended to.
+    pub fn changes_machine(&self) -> bool {
+        let mut read = self.uses.iter().filter(|used| used.access != Access::Looked);
+        self.has_overwritten || read.any(|used| self.written.contains(&used.path))
+    }
+}
 
 /// What some runs have used.
 #[derive(Default)]
@@ -29,6 +57,10 @@ pub struct Dependencies {
     pub files: BTreeMap<FileUse, u64>,
     /// Why these may not be what every run has used.
     pub doubt: Option<DependencyDoubt>,
+    /// The files that have changed during the first run that used them.
+    unsteady: BTreeSet<FileUse>,
+    /// The files that the programs themselves change.
+    written: BTreeSet<PathBuf>,
 }
 
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -48,38 +80,51 @@ pub fn of_command() -> MutexGuard<'static, Option<Dependencies>> {
 }
 
 impl Dependencies {
-    /// A file that has changed since a run used it. Without `even_if_unread`, a file that runs have
-    /// only looked at or written to does not count.
-    pub fn changed_file(&self, even_if_unread: bool) -> Option<&Path> {
-        let read = self.files.keys().filter(|used| even_if_unread || used.access != Access::Looked);
+    /// A file that somebody other than the programs has changed since a run used it. Without
+    /// `even_if_unread`, a file that runs have only looked at does not count.
+    pub fn edited_file(&self, even_if_unread: bool) -> Option<&Path> {
+        let all = self.files.keys().chain(&self.unsteady);
+        let read = all.filter(|used| even_if_unread || used.access != Access::Looked);
         let read = BTreeSet::from_iter(read.map(|used| &used.path));
+        let resolved = |path: &Path| path.canonicalize().unwrap_or_else(|_| path.to_path_buf());
+        let own = BTreeSet::from_iter(self.written.iter().map(|path| resolved(path)));
+        let is_own = |path: &Path| resolved(path).ancestors().any(|it| own.contains(it));
+        let changed = self.files.iter().filter(|(used, earlier)| stamp(used) != **earlier);
+        let mut changed = changed.map(|(used, _)| used).chain(&self.unsteady).map(|it| &it.path);
         // A new name in a folder is mostly a log or a file of an editor.
-        let mut files =
-            self.files.iter().filter(|(used, _)| read.contains(&used.path) && !used.path.is_dir());
-        files.find(|(used, earlier)| stamp(used) != **earlier).map(|(used, _)| &*used.path)
+        changed.find(|path| read.contains(path) && !path.is_dir() && !is_own(path)).map(|it| &**it)
     }
 
     /// Adds the files of a run that has just ended. `start` describes a file that was written just
     /// before it began.
-    pub fn add_files(&mut self, uses: Vec<FileUse>, start: &Metadata) {
-        for mut used in uses {
-            // `fstatat` of an open file gives its path with a final slash, under which no file exists.
+    pub fn add_files(&mut self, listing: FileListing, start: &Metadata) {
+        if listing.is_partial {
+            self.doubt.get_or_insert(DependencyDoubt::Unlisted);
+        }
+        self.written.extend(listing.written);
+        for mut used in listing.uses {
+            // A path with a final slash equals the one without, and must get the same stamp.
             used.path = used.path.components().collect();
-            if used.path.iter().any(|part| part == BYTECODE) {
+            if is_bytecode(&used.path) {
                 continue;
             }
             let now = stamp(&used);
-            let has_changed = match self.files.get(&used) {
-                Some(earlier) => *earlier != now,
-                None => has_changed_since(&used, start),
-            };
-            if has_changed {
-                self.doubt.get_or_insert(DependencyDoubt::Changed(used));
-            } else {
-                self.files.insert(used, now);
+            match self.files.get(&used) {
+                Some(earlier) if *earlier == now => {}
+                None if !has_changed_since(&used, start) => _ = self.files.insert(used, now),
+                earlier => {
+                    if earlier.is_none() && used.path.is_file() {
+                        self.unsteady.insert(used.clone());
+                    }
+                    self.doubt.get_or_insert(DependencyDoubt::Changed(used));
+                }
             }
         }
     }
+}
+
+fn is_bytecode(path: &Path) -> bool {
+    path.iter().any(|part| part == BYTECODE)
 }
 
 /// A hash that changes whenever this use of a file could give another result.
@@ -164,7 +209,8 @@ mod tests {
 
         let mut all = Dependencies::default();
         let opened = FileUse { path: folder.join("new.py/"), access: Access::Looked };
-        all.add_files(vec![opened], &folder.join("ctl").metadata().unwrap());
+        let listing = FileListing { uses: vec![opened], ..FileListing::default() };
+        all.add_files(listing, &folder.join("ctl").metadata().unwrap());
         assert_eq!(Vec::from_iter(all.files.into_values()), [of("new.py", Access::Looked)]);
         fs::remove_dir_all(&folder).unwrap();
     }

@@ -107,6 +107,7 @@ impl World {
             self.timers.remove(timer);
         }
         self.return_memory(id);
+        self.report_program(id);
         if !self.thread(id).registers.is_64_bit_program() {
             return Err(Failure::Refused("is a 32-bit program, which cannot be traced".into()));
         }

@@ -12,6 +12,7 @@ use crate::world::World;
 use aftermath_core::finding::Access;
 use aftermath_interpose::trace::arch::calls::*;
 use aftermath_interpose::trace::step::{Filter, Tracee};
+use std::path::PathBuf;
 
 /// The first process installs the filter, so this variable tells it that the run lists its files.
 pub const LISTS_FILES: &str = "AFTERMATH_LISTS_FILES";
@@ -51,31 +52,42 @@ impl World {
             return false;
         }
         let call = self.call_of(id);
-        let makes_link = [SYS_symlink, SYS_symlinkat].contains(&call.number);
-        if !takes_path(call.number) && !makes_link {
-            return false;
+        if self.is_tested(call.process) {
+            self.report_paths(&call);
         }
-        let origin = self.processes[&call.process].origin;
-        let is_tested = matches!(origin, Origin::Program | Origin::Script);
-        if makes_link {
-            if is_tested && let Some(target) = path_at(&call, AT_FDCWD, 0) {
-                self.supervisor.link_to(call.host, target);
-            }
-            return false;
+        takes_path(call.number) && usually_passes(&call)
+    }
+
+    /// Reports what a process has just loaded. No call names the interpreter of a script.
+    pub fn report_program(&mut self, process: Tracee) {
+        if self.supervisor.watches_files()
+            && self.is_tested(process)
+            && let Ok(program) = std::fs::read_link(process.file("exe"))
+        {
+            self.supervisor.use_file(self.processes[&process].host, program, Access::Read);
         }
-        if is_tested {
-            let is_by_name = BY_NAME.contains(&call.number);
-            let index = usize::from(!is_by_name);
-            let folder = if is_by_name { AT_FDCWD } else { call.int(0) };
-            if let Some(path) = path_at(&call, folder, index) {
-                self.supervisor.use_file(call.host, path, access(&call));
-            }
-            // The kernel loads the interpreter of a script without a call that names it.
-            if let Ok(program) = std::fs::read_link(id.file("exe")) {
-                self.supervisor.use_file(call.host, program, Access::Read);
-            }
+    }
+
+    fn is_tested(&self, process: Tracee) -> bool {
+        matches!(self.processes[&process].origin, Origin::Program | Origin::Script)
+    }
+
+    fn report_paths(&mut self, call: &Call) {
+        if [SYS_symlink, SYS_symlinkat].contains(&call.number)
+            && let Some(target) = path_at(call, AT_FDCWD, 0)
+        {
+            self.supervisor.link_to(call.host, target);
         }
-        usually_passes(&call)
+        let is_append = open_flags(call).is_some_and(|flags| flags & O_APPEND != 0);
+        for path in changed_paths(call).into_iter().flatten() {
+            self.supervisor.change_file(call.host, path, is_append);
+        }
+        if takes_path(call.number)
+            && !is_fstat(call)
+            && let Some(path) = first_path(call)
+        {
+            self.supervisor.use_file(call.host, path, access(call));
+        }
     }
 
     /// Whether a thread has stopped at a call only because files are listed.
@@ -91,13 +103,52 @@ fn takes_path(number: c_long) -> bool {
     BY_NAME.contains(&number) || IN_FOLDER.contains(&number)
 }
 
+fn first_path(call: &Call) -> Option<PathBuf> {
+    if BY_NAME.contains(&call.number) {
+        path_at(call, AT_FDCWD, 0)
+    } else {
+        path_at(call, call.int(0), 1)
+    }
+}
+
+/// Whether a call asks about an open file, which was listed when it was opened.
+fn is_fstat(call: &Call) -> bool {
+    [SYS_newfstatat, SYS_statx].contains(&call.number)
+        && call.int(0) != AT_FDCWD
+        && call.read_bytes(call.pointer(1), 1).is_ok_and(|path| path == [0])
+}
+
+fn open_flags(call: &Call) -> Option<c_int> {
+    match call.number {
+        SYS_open => Some(call.int(1)),
+        SYS_openat => Some(call.int(2)),
+        _ => None,
+    }
+}
+
+/// The files that a call tries to create, remove or open for writing.
+fn changed_paths(call: &Call) -> [Option<PathBuf>; 2] {
+    let by_name = |index| path_at(call, AT_FDCWD, index);
+    let in_folder = |index| path_at(call, call.int(index - 1), index);
+    let writes = open_flags(call).is_some_and(|flags| flags & (O_ACCMODE | O_CREAT) != 0);
+    match call.number {
+        _ if writes => [first_path(call), None],
+        SYS_creat | SYS_truncate | SYS_unlink => [by_name(0), None],
+        SYS_unlinkat => [in_folder(1), None],
+        SYS_link | SYS_symlink => [by_name(1), None],
+        SYS_linkat => [in_folder(3), None],
+        SYS_symlinkat => [in_folder(2), None],
+        SYS_rename => [by_name(0), by_name(1)],
+        SYS_renameat | SYS_renameat2 => [in_folder(1), in_folder(3)],
+        _ => [None, None],
+    }
+}
+
 fn access(call: &Call) -> Access {
-    let flags = match call.number {
-        SYS_execve | SYS_execveat => return Access::Executed,
-        SYS_open => call.int(1),
-        SYS_openat => call.int(2),
-        _ => return Access::Looked,
-    };
+    if [SYS_execve, SYS_execveat].contains(&call.number) {
+        return Access::Executed;
+    }
+    let Some(flags) = open_flags(call) else { return Access::Looked };
     let gets_no_data = flags & (O_PATH | O_TRUNC) != 0 || flags & O_ACCMODE == O_WRONLY;
     if gets_no_data { Access::Looked } else { Access::Read }
 }

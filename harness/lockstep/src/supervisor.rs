@@ -63,6 +63,9 @@ pub trait Supervisor {
     /// Takes an absolute path that a program or a script has named, as its host sees it.
     fn use_file(&mut self, host: Option<usize>, path: PathBuf, access: Access);
 
+    /// Takes such a path that is to be created, removed or written, or only appended to.
+    fn change_file(&mut self, host: Option<usize>, path: PathBuf, is_append: bool);
+
     /// Takes the target of a symbolic link that a program or a script makes.
     fn link_to(&mut self, host: Option<usize>, target: PathBuf);
 

@@ -26,7 +26,8 @@ pub(super) fn tests(row: &Row, table: &StepTable) -> Vec<TestCase> {
     }
     if let Some(why) = words::doubt(table) {
         let status = said(TestCaseStatus::skipped(), &why, "inconclusive", "");
-        tests.push(test(row, "second faults", status));
+        let is_of_pairs = table.edited_file.is_none() && !table.has_failed_survey;
+        tests.push(test(row, if is_of_pairs { "second faults" } else { "sweep" }, status));
     }
     for clause in words::left_out(table) {
         let name = format!("not tried: {clause}");

@@ -266,6 +266,13 @@ pub fn standing(finding: &Finding) -> String {
 pub fn doubt(table: &StepTable) -> Option<String> {
     if table.status() != Status::Inconclusive {
         None
+    } else if let Some(file) = table.edited_file {
+        Some(format!(
+            "{file} was edited during the sweep, so its runs may have tested different programs; \
+             run it again"
+        ))
+    } else if table.has_failed_survey {
+        Some("the run that lists the steps of a timer has failed".to_owned())
     } else if table.missed_recoveries > 0 {
         let runs = plural(table.missed_recoveries, "run");
         Some(format!("in {runs}, no second fault could try the end of the recovery"))

@@ -68,8 +68,26 @@ fn an_edit_of_a_module_that_only_a_recovery_imports_discards_the_verdicts() {
     assert!(ran.stdout.contains("Incomplete") && !ran.stdout.contains("held"), "{}", ran.stdout);
 }
 
+#[test]
+#[ignore = "gate"]
+fn an_edit_during_a_sweep_leaves_it_without_a_verdict() {
+    let project = Project::impatient_shop();
+    let child = sweep_until(&project, "with a fault");
+    project.edit("shop.py", "IS_BUGGY =", "IS_BUGGY = False and");
+    assert_eq!(child.wait_with_output().unwrap().status.code(), Some(3));
+    let junit = text_of(&project.folder.at("aftermath-out/junit.xml"));
+    assert!(junit.contains("shop.py was edited during the sweep"), "{junit}");
+}
+
 mod wide {
     use super::*;
+
+    #[test]
+    #[ignore = "wide"]
+    fn a_file_that_the_program_itself_rewrites_is_no_edit() {
+        let rewrite = "open(os.environ['HERE'] + '/recovery.py', 'r+').write('#')";
+        sweep(&shop_with_recovery(rewrite), &[]).exits(1);
+    }
 
     #[test]
     #[ignore = "wide"]

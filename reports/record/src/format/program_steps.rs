@@ -169,6 +169,13 @@ pub struct SweepPlan {
     /// The number of timers whose steps the plan lacks, as when the sweep was cut short.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub unsurveyed_timers: u64,
+    /// Whether it lacks them because a run that lists them has failed.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub has_failed_survey: bool,
+    /// The name of a file of the programs that was edited during the sweep. The runs may then have
+    /// tested another program than their reference runs.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub edited_file: Option<String>,
     /// The names of the baseline's findings that a whole sweep with these options has had.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub known_findings: Vec<String>,

@@ -73,6 +73,10 @@ pub struct StepTable<'a> {
     pub lacks_plan: bool,
     /// The number of timers for whose steps no run has been planned yet.
     pub unsurveyed_timers: u64,
+    /// Whether a run that lists the steps of a timer has failed.
+    pub has_failed_survey: bool,
+    /// A file of the programs that was edited during the sweep.
+    pub edited_file: Option<&'a str>,
     /// The names of the findings that its baseline expects.
     pub known_findings: Vec<String>,
     /// What no shard tries, as clauses.
@@ -179,8 +183,9 @@ impl<'a> StepTable<'a> {
     ///
     /// | the sweep has | outcome |
     /// |---|---|
+    /// | a program that was edited meanwhile | inconclusive |
     /// | a broken run | broken |
-    /// | an inconclusive run, or a recovery that no second fault could try | inconclusive |
+    /// | an inconclusive run, a timer that it failed to list, or a recovery that no second fault could try | inconclusive |
     /// | no planned run, or no pair although it was asked for pairs | untested |
     /// | fewer runs than its plan | held so far |
     /// | none of these | held |
@@ -216,9 +221,12 @@ impl<'a> StepTable<'a> {
         let has = |ending| {
             self.cells().flat_map(|cell| &cell.outcomes).any(|it| it.ending == ending && counts(it))
         };
-        if has(Ending::Broken) {
+        let has_gap = self.missed_recoveries > 0 || self.has_failed_survey;
+        if self.edited_file.is_some() {
+            SweepOutcome::Inconclusive
+        } else if has(Ending::Broken) {
             SweepOutcome::Broken
-        } else if has(Ending::Stuck) || has(Ending::Inconclusive) || self.missed_recoveries > 0 {
+        } else if has(Ending::Stuck) || has(Ending::Inconclusive) || has_gap {
             SweepOutcome::Inconclusive
         } else if (self.runs() == 0 && self.missing_runs() == 0) || self.lacks_pairs() {
             SweepOutcome::Untested

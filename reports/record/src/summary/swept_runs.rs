@@ -126,6 +126,8 @@ impl SweptRuns {
                 .iter()
                 .map(|plan| plan.unsurveyed_timers)
                 .fold(0, u64::saturating_add),
+            has_failed_survey: plans.iter().any(|plan| plan.has_failed_survey),
+            edited_file: plans.iter().find_map(|plan| plan.edited_file.as_deref()),
             known_findings: distinct(plans.iter().flat_map(|plan| &plan.known_findings).cloned()),
             left_out: distinct(left_out),
             unrepeated: self.unrepeated,

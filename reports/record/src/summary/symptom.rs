@@ -24,7 +24,10 @@ pub struct Symptom {
 impl Symptom {
     /// `None` unless the run is one of a sweep that has a fault and has not held.
     pub fn of(record: &Record) -> Option<Symptom> {
-        let history = record.history.as_deref().filter(|_| record.status != Status::Held)?;
+        if record.status == Status::Held {
+            return None;
+        }
+        let history = record.history.as_deref()?;
         let steps = &history.steps;
         let mut faults = Vec::new();
         let mut places = Vec::new();
@@ -91,7 +94,9 @@ fn harm(record: &Record, history: &History) -> BTreeMap<String, u64> {
             harm.insert(format!("no verdict on {}", output.name), 1);
         }
     }
-    if let Some(doubt) = record.unproven.filter(|_| record.status == Status::Broken) {
+    if record.status == Status::Broken
+        && let Some(doubt) = record.unproven
+    {
         harm.insert(format!("unproven: {doubt:?}").to_lowercase(), 1);
     }
     let reason = match &history.last_error {

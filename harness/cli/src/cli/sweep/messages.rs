@@ -96,12 +96,3 @@ pub fn how_to_resume() -> String {
     };
     format!("it cannot be resumed from here, because {why}")
 }
-
-/// Says so if a file of the programs has been edited since a run used it.
-pub fn edit_warning(is_resumed: bool) -> Option<String> {
-    let dependencies = dependencies::of_command();
-    let file = dependencies.as_ref()?.changed_file(is_resumed)?.display();
-    Some(format!(
-        "warning: {file} changed during the sweep, so its runs may have tested different programs; run it again\n"
-    ))
-}

@@ -33,8 +33,10 @@ pub fn sweep(request: &Request) -> Result<Exit, UsageError> {
     // Ctrl-C must find a handler once the folder exists.
     let stop = interrupt::listen();
     let _folder = Folder::of_report(&args.out)?;
-    let _of_baseline =
-        args.baseline.as_deref().filter(|_| args.bless).map(Folder::of_file).transpose()?;
+    let _of_baseline = match &args.baseline {
+        Some(file) if args.bless => Some(Folder::of_file(file)?),
+        _ => None,
+    };
     let watch = SweepWatch::start("running without faults");
     let selected = scenario.services.iter().filter(|case| request.selects(AnyCase::Service(case)));
     let mut sweep = match ProgramSweep::new(scenario, selected, seed, options, &args.out) {
@@ -59,8 +61,7 @@ pub fn sweep(request: &Request) -> Result<Exit, UsageError> {
     drop(watch);
 
     let done = collected.records.len().saturating_sub(cases.len());
-    let edit = messages::edit_warning(reused > 0);
-    let is_stale = edit.is_some() && reused > 0;
+    let is_stale = cases.iter().any(SurveyedCase::is_stale);
     if is_stale {
         for run in sweep.reused_runs() {
             collected.records.remove(&run);
@@ -84,7 +85,6 @@ pub fn sweep(request: &Request) -> Result<Exit, UsageError> {
     for (index, _) in cases.iter().enumerate().filter(|(_, case)| case.lacks_steps()) {
         complain(&messages::no_steps(args, sweep.case_name(index)));
     }
-    complain(&edit.unwrap_or_default());
     if let Some(phase) = cut_in {
         let opening = match collected.stopped_by {
             Some(option) if !stop.load(Ordering::SeqCst) => format!("stopped by {option}"),
@@ -102,14 +102,7 @@ pub fn sweep(request: &Request) -> Result<Exit, UsageError> {
             return Ok(Exit::Interrupted);
         }
     }
-    let lacks_timers = cut_in.is_none() && cases.iter().any(SurveyedCase::has_unsurveyed_timers);
-    if lacks_timers {
-        complain("inconclusive: the run that lists the steps of a timer has failed\n");
-    }
-    Ok(output.exit(match exit(args, &report, cut_in.is_some()) {
-        Exit::Held if lacks_timers || is_stale => Exit::Inconclusive,
-        exit => exit,
-    }))
+    Ok(output.exit(exit(args, &report, cut_in.is_some())))
 }
 
 fn options(request: &Request) -> Result<ProgramSweepOptions, String> {

@@ -6,8 +6,7 @@
 
 use super::{environment, prepared, snapshot};
 use aftermath_core::cluster::ClusterSpec;
-use aftermath_core::dependencies::{DependencyDoubt, of_command};
-use aftermath_core::finding::FileUse;
+use aftermath_core::dependencies::{Dependencies, DependencyDoubt, FileListing, of_command};
 use aftermath_core::hash::TraceHash;
 use std::hash::{Hash, Hasher};
 use std::path::Path;
@@ -27,13 +26,21 @@ pub fn request(folder: &Path) -> io::Result<()> {
 
 /// Adds the files of the run that has ended in this folder.
 pub fn add_files(folder: &Path) {
-    let Some(dependencies) = &mut *of_command() else { return };
-    let uses = fs::read(folder.join(USED_FILES)).ok();
-    let uses: Option<Vec<FileUse>> = uses.and_then(|json| serde_json::from_slice(&json).ok());
-    match (uses, fs::metadata(folder.join(LIST_FILES))) {
-        (Some(uses), Ok(start)) => dependencies.add_files(uses, &start),
+    if let Some(dependencies) = &mut *of_command() {
+        add_files_to(dependencies, folder);
+    }
+}
+
+pub fn add_files_to(dependencies: &mut Dependencies, folder: &Path) {
+    match (listing(folder), fs::metadata(folder.join(LIST_FILES))) {
+        (Some(listing), Ok(start)) => dependencies.add_files(listing, &start),
         _ => _ = dependencies.doubt.get_or_insert(DependencyDoubt::Unlisted),
     }
+}
+
+/// The files of the run that has ended in this folder, if it has listed them.
+pub fn listing(folder: &Path) -> Option<FileListing> {
+    serde_json::from_slice(&fs::read(folder.join(USED_FILES)).ok()?).ok()
 }
 
 /// Adds all else that a run of this cluster has depended on. A run without a result may have failed

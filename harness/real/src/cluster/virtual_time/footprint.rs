@@ -2,9 +2,11 @@
 
 use crate::cluster::sandbox::{dependencies, environment, layout};
 use aftermath_core::cluster::ClusterSpec;
+use aftermath_core::dependencies::FileListing;
 use aftermath_core::finding::{Access, FILE_USES_FILE, FileUse, SURROUNDINGS_FILE, Surroundings};
 use aftermath_core::image::{Volume, VolumeSource};
 use std::collections::BTreeSet;
+use std::ffi::OsString;
 use std::fs::{self, File};
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
@@ -15,14 +17,14 @@ const REPLACED: [&str; 5] = ["/dev", "/proc", "/sys", "/etc/hosts", "/etc/resolv
 pub struct Footprint {
     /// The folder of the archive; `None` if the files are listed as the dependencies of a sweep.
     folder: Option<PathBuf>,
-    /// Whether the programs may have used further files.
-    is_partial: bool,
     surroundings: Surroundings,
     /// The `private` folders of all roles.
     private: Vec<String>,
     /// For each node, the volumes of its image; `None` if it has no image.
     volumes: Vec<Option<Vec<Volume>>>,
-    uses: BTreeSet<FileUse>,
+    listing: FileListing,
+    /// What has been added. Programs repeat most paths, and bytes compare much faster than paths.
+    seen: BTreeSet<(Option<usize>, Access, OsString)>,
 }
 
 impl Footprint {
@@ -34,7 +36,6 @@ impl Footprint {
         }
         let mut footprint = Footprint {
             folder,
-            is_partial: false,
             surroundings: Surroundings {
                 here: spec.folder.clone(),
                 variables: environment::inherited(spec),
@@ -42,14 +43,16 @@ impl Footprint {
             },
             private: spec.roles.iter().flat_map(|role| role.private.clone()).collect(),
             volumes: spec.nodes().map(|(_, role)| Some(role.unpacked()?.volumes.clone())).collect(),
-            uses: BTreeSet::new(),
+            listing: FileListing::default(),
+            seen: BTreeSet::new(),
         };
         // aftermath itself reads the source of each bind mount.
         for volume in footprint.volumes.iter().flatten().flatten() {
             if let VolumeSource::Bind(source) = &volume.source {
                 footprint
+                    .listing
                     .uses
-                    .insert(FileUse { path: spec.folder.join(source), access: Access::Read });
+                    .push(FileUse { path: spec.folder.join(source), access: Access::Read });
             }
         }
         Some(footprint)
@@ -57,32 +60,55 @@ impl Footprint {
 
     /// Notes a path as a host has named it, unless the file is the host's own.
     pub fn add(&mut self, host: Option<usize>, path: PathBuf, access: Access) {
-        if let Some(Some(volumes)) = host.and_then(|host| self.volumes.get(host)) {
-            let path = source_of(&path, volumes).map(|source| self.surroundings.here.join(source));
-            let path = path.filter(|path| path.to_str().is_some());
-            return self.uses.extend(path.map(|path| FileUse { path, access }));
+        if !self.seen.insert((host, access, path.clone().into())) {
+            return;
         }
-        let path = match path.strip_prefix(layout::inside(layout::HERE)) {
-            Ok(below_alias) => self.surroundings.here.join(below_alias),
-            Err(_) if self.is_of_host(&path) => return,
-            Err(_) => path,
+        let path = match self.volumes_of(host) {
+            Some(volumes) => {
+                source_of(&path, volumes).map(|source| self.surroundings.here.join(source))
+            }
+            None => self.on_machine(path),
         };
-        // JSON has no form for other paths.
-        if path.to_str().is_some() {
-            self.uses.insert(FileUse { path, access });
-        } else {
-            self.is_partial = true;
+        match path {
+            Some(path) if path.to_str().is_some() => {
+                self.listing.uses.push(FileUse { path, access });
+            }
+            // JSON has no form for other paths.
+            Some(_) => self.listing.is_partial = true,
+            None => {}
+        }
+    }
+
+    /// Notes a file that a host changes. A node from an image changes only copies.
+    pub fn add_change(&mut self, host: Option<usize>, path: PathBuf, is_append: bool) {
+        if self.volumes_of(host).is_none()
+            && let Some(path) = self.on_machine(path)
+        {
+            self.listing.add_change(&path, is_append);
+        }
+    }
+
+    fn volumes_of(&self, host: Option<usize>) -> Option<&[Volume]> {
+        self.volumes.get(host?)?.as_deref()
+    }
+
+    fn on_machine(&self, path: PathBuf) -> Option<PathBuf> {
+        match path.strip_prefix(layout::inside(layout::HERE)) {
+            Ok(below_alias) => Some(self.surroundings.here.join(below_alias)),
+            Err(_) => (!self.is_of_host(&path)).then_some(path),
         }
     }
 
     /// Notes the target of a new symbolic link. A path through that link looks like the host's own.
     pub fn add_link(&mut self, host: Option<usize>, target: PathBuf) {
-        let is_in_image = matches!(host.and_then(|host| self.volumes.get(host)), Some(Some(_)));
+        let is_in_image = self.volumes_of(host).is_some();
         let is_of_machine =
             target.starts_with(layout::inside(layout::HERE)) || !self.is_of_host(&target);
-        if self.folder.is_none() && is_of_machine && !is_in_image {
-            self.is_partial |= !target.is_file();
-            self.add(host, target, Access::Read);
+        if is_of_machine && !is_in_image {
+            self.listing.is_partial |= !target.is_file();
+            if self.folder.is_none() {
+                self.add(host, target, Access::Read);
+            }
         }
     }
 
@@ -96,15 +122,11 @@ impl Footprint {
 
     /// The files are added to those of earlier runs, such as the one that has prepared the data.
     pub fn write(&self) -> io::Result<()> {
-        let Some(folder) = &self.folder else {
-            if !self.is_partial {
-                fs::write(dependencies::USED_FILES, serde_json::to_vec(&self.uses)?)?;
-            }
-            return Ok(());
-        };
+        fs::write(dependencies::USED_FILES, serde_json::to_vec(&self.listing)?)?;
+        let Some(folder) = &self.folder else { return Ok(()) };
         fs::write(folder.join(SURROUNDINGS_FILE), serde_json::to_vec(&self.surroundings)?)?;
         let mut lines = Vec::new();
-        for file_use in &self.uses {
+        for file_use in BTreeSet::from_iter(&self.listing.uses) {
             serde_json::to_writer(&mut lines, file_use)?;
             lines.push(b'\n');
         }

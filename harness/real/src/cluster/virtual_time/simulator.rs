@@ -297,6 +297,12 @@ impl Supervisor for Faults {
         }
     }
 
+    fn change_file(&mut self, host: Option<usize>, path: PathBuf, is_append: bool) {
+        if let Some(footprint) = &self.footprint {
+            footprint.borrow_mut().add_change(host, path, is_append);
+        }
+    }
+
     fn forget_socket(&mut self, socket: u64) {
         self.watch.borrow_mut().forget_socket(socket);
     }

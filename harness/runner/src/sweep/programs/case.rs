@@ -208,6 +208,7 @@ impl<'a> CaseSweep<'a> {
         };
         let runs = in_order(survey.timers.len(), jobs, meet, Option::is_none);
         if runs.iter().any(Option::is_none) || oversight::are_runs_abandoned() {
+            survey.plan.table.has_failed_survey = !must_stop();
             return;
         }
         let scope = &self.settings.scope;

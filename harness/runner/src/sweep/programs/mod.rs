@@ -96,6 +96,11 @@ impl SurveyedCase {
         self.survey.lacks_steps()
     }
 
+    /// Whether a file of the programs was edited during the sweep.
+    pub fn is_stale(&self) -> bool {
+        self.survey.plan.table.edited_file.is_some()
+    }
+
     /// Whether runs at timers have yet to be planned.
     pub fn has_unsurveyed_timers(&self) -> bool {
         !self.survey.timers.is_empty()
@@ -266,6 +271,29 @@ impl<'a> ProgramSweep<'a> {
 
     /// Makes the runs with faults, `jobs` at once. Returns the phase in which it was cut short, if any.
     pub fn run(
+        &self,
+        cases: &mut [SurveyedCase],
+        jobs: usize,
+        observer: &dyn SweepObserver,
+    ) -> Option<SweepPhase> {
+        let cut_in = self.run_phases(cases, jobs, observer);
+        if let Some(file) = self.edited_file() {
+            for case in &mut *cases {
+                case.survey.plan.table.edited_file = Some(file.clone());
+            }
+            self.report_plans(cases, observer);
+        }
+        cut_in
+    }
+
+    /// The name of a file of the programs that has been edited since a run used it.
+    fn edited_file(&self) -> Option<String> {
+        let dependencies = dependencies::of_command();
+        let path = dependencies.as_ref()?.edited_file(!self.earlier.runs.is_empty())?;
+        Some(path.file_name()?.to_string_lossy().into_owned())
+    }
+
+    fn run_phases(
         &self,
         cases: &mut [SurveyedCase],
         jobs: usize,

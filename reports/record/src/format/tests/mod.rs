@@ -230,6 +230,8 @@ fn program_steps() -> ProgramSteps {
             shared: 1,
             has_second_faults: true,
             unsurveyed_timers: 1,
+            has_failed_survey: true,
+            edited_file: Some(text()),
             known_findings: vec![text()],
         }),
         trial: vec![TriedStep { role: text(), step: text(), fault: text() }],
