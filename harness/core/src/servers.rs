@@ -6,6 +6,9 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
+/// The `setup` of a server's role, which applies its schema and creates its topics.
+pub const SETUP_SCRIPT: &str = r#""$AFTERMATH" server-setup"#;
+
 /// The protocols in which aftermath can send inputs and read outputs.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]

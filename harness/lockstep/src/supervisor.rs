@@ -87,8 +87,8 @@ pub trait Supervisor {
     /// The time at which the run is to stop for good, once that is known.
     fn stop_ns(&self) -> Option<i64>;
 
-    /// Whether the clocks start half an hour before those of other runs.
-    fn is_earlier(&self) -> bool;
+    /// How much later than usual the clocks start.
+    fn start_offset_ns(&self) -> i64;
 
     /// Takes the processes of the hosts when that time has come. They are stopped and no longer
     /// traced.

@@ -86,7 +86,7 @@ impl World {
     ) -> io::Result<World> {
         let seed = Seed(seed);
         let addresses = Vec::from_iter(hosts.iter().map(|it| it.address));
-        let now = if supervisor.is_earlier() { START_NS / 2 } else { START_NS };
+        let now = START_NS + supervisor.start_offset_ns();
         let mut world = World {
             time: Time { now, clocks: vec![Clock::default(); hosts.len()] },
             activity: Activity::new(hosts.len()),

@@ -14,6 +14,7 @@
 //! | `packed` | outputs in gzip files, whole and torn |
 //! | `unwatched` | outputs that miss data, and discovered ones |
 //! | `recipe` | the cache of a recipe's data |
+//! | `migrations` | tasks that run once, unless a copy of the disks cannot replace them |
 //! | `images/` | nodes and servers from container images, and their cache |
 //! | `mistakes` | the errors for an application that cannot be judged |
 //! | `machine` | the errors on a machine that cannot sweep |
@@ -27,6 +28,7 @@ mod flows;
 mod images;
 mod known_findings;
 mod machine;
+mod migrations;
 mod mistakes;
 mod orders;
 mod packed;

@@ -117,6 +117,7 @@ fn add_inputs(plan: &mut WorkloadPlan, spec: &ClusterSpec, application: &Applica
         probe,
         goals: vec![None; application.outputs.len()],
         quiet_ns,
+        has_fault_from_start: plan.faults.iter().any(|it| it.settings.effect().starts_with_run()),
         ..ApplicationPlan::default()
     });
 }

@@ -24,6 +24,9 @@ pub struct ApplicationPlan {
     /// Whether the sequences of SQL servers and stand-ins jump ahead before the load, as they do after
     /// a rollback or a repeated call.
     pub skips_sequences: bool,
+    /// Whether a fault is on while the nodes start, in this run or in the one that it is a reference
+    /// for. The tasks must then run, and no snapshot can take their place.
+    pub has_fault_from_start: bool,
     /// Whether each login is made twice.
     pub logs_in_twice: bool,
     /// Whether it matters when the rows of this reference run arrive.

@@ -11,7 +11,7 @@ use crate::run::Reader;
 use crate::settings::Settings;
 use crate::workload_sections::Nodes;
 use aftermath_core::cluster::{ClusterSpec, PreparedData, Role};
-use aftermath_core::servers::{Protocol, Server, StandIn};
+use aftermath_core::servers::{Protocol, SETUP_SCRIPT, Server, StandIn};
 use aftermath_tables::diagnostic::Problem;
 use serde_json::{Map, Value};
 use std::collections::BTreeMap;
@@ -19,7 +19,6 @@ use std::path::Path;
 use toml::Spanned;
 
 const READY: &str = r#"exec "$AFTERMATH" server-ready"#;
-const SETUP: &str = r#""$AFTERMATH" server-setup"#;
 
 /// Keys that only some servers have.
 struct KeyGroup {
@@ -191,7 +190,7 @@ fn with_image(
     let mut role = Role {
         start: table.start.clone().unwrap_or_default(),
         ready: server.protocol.map(|_| READY.to_string()),
-        setup: server.protocol.map(|_| SETUP.to_string()),
+        setup: server.protocol.map(|_| SETUP_SCRIPT.to_string()),
         uid: table.uid,
         variables: images::vars(settings, path, true),
         data: None,
@@ -218,9 +217,9 @@ fn script(script: &Option<Spanned<String>>) -> Option<String> {
 fn setup(recipe: &Recipe) -> Option<String> {
     match (script(&recipe.setup), recipe.protocol) {
         (own, None) => own,
-        (None, Some(_)) => Some(SETUP.to_string()),
+        (None, Some(_)) => Some(SETUP_SCRIPT.to_string()),
         // The recipe's script may end with `exit` or `exec`, so it gets a subshell.
-        (Some(own), Some(_)) => Some(format!("(\n{own}\n)\n{SETUP}")),
+        (Some(own), Some(_)) => Some(format!("(\n{own}\n)\n{SETUP_SCRIPT}")),
     }
 }
 

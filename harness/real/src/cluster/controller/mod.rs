@@ -25,7 +25,7 @@ use super::network::Network;
 use super::network::switch::Switch;
 use super::run::Run;
 use super::sandbox::exchange::{self, Purpose, Request, Response};
-use super::sandbox::{bundles, disk_copies, images, mounts, origin, trust};
+use super::sandbox::{bundles, disk_copies, images, mounts, origin, snapshot, trust};
 use super::threads::exit_on_panic;
 use super::virtual_time::orders::Order;
 use super::virtual_time::simulator;
@@ -111,14 +111,14 @@ fn simulate(spec: &ClusterSpec, plan: &WorkloadPlan, purpose: Purpose) -> io::Re
     let link_effects = links.map(|link| link.map(|link| link.effect())).collect();
     let with_copies = nodes_with_copies(spec, plan);
     let mut controller = subprocess(SIMULATED);
-    let is_earlier = matches!(purpose, Purpose::Snapshot { .. });
+    let makes_snapshot = matches!(purpose, Purpose::Snapshot { .. });
     simulator::run(
         controller.stdin(Stdio::null()),
         spec,
         plan,
         link_effects,
         &with_copies,
-        is_earlier,
+        snapshot::start_offset_ns(spec, makes_snapshot),
     )
 }
 

@@ -125,13 +125,14 @@ impl Topology {
         fs::set_permissions(layout::SOURCE, Permissions::from_mode(0o700))?;
         for (host, role) in &self.nodes {
             let name = host.name();
-            create_or_take(name, role.data.is_some() || role.image.is_some())?;
+            create_or_take(name, role.data.is_some() || role.image.is_some() || role.is_once)?;
         }
         for (host, _) in &self.clients {
             fs::create_dir(outside(host.name()))?;
         }
         fs::write(outside(layout::HOSTS_FILE), self.hosts_file(spec))?;
-        create_or_take(layout::SHARED, spec.roles.iter().any(|role| role.image.is_some()))?;
+        let may_share = |role: &Role| role.image.is_some() || role.is_once;
+        create_or_take(layout::SHARED, spec.roles.iter().any(may_share))?;
         for folder in [layout::BIN, layout::MEMORY] {
             fs::create_dir(outside(folder))?;
         }

@@ -85,8 +85,8 @@ pub fn await_ready<'a>(
 
 /// Runs the `setup` of a node, unless its disk comes from a snapshot that has the result.
 pub fn set_up(node: &Node) -> Result<()> {
-    if node.role.image.is_some() && Path::new(&layout::outside(&layout::done(node.name()))).exists()
-    {
+    let may_be_kept = node.role.image.is_some() || node.role.data.is_some();
+    if may_be_kept && Path::new(&layout::outside(&layout::done(node.name()))).exists() {
         return Ok(());
     }
     node.role.setup.as_ref().map_or(Ok(()), |setup| run_once(node, "setup", setup))

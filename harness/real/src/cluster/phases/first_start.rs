@@ -1,5 +1,5 @@
 //! The run that makes a snapshot. It starts the servers and the nodes whose disks the snapshot keeps,
-//! and stops them again. `sandbox/snapshot.rs` says which those are.
+//! and stops them again. `sandbox/snapshot/roles.rs` says which those are.
 //!
 //! Later runs skip the tasks, so this run fails if a task or a program has left a result that the
 //! snapshot would lose. It is then made again with the servers alone.
@@ -10,6 +10,7 @@ use crate::cluster::node::layer::Written;
 use crate::cluster::run::Run;
 use crate::cluster::sandbox::{layout, snapshot};
 use crate::cluster::threads::{in_parallel, poll_until};
+use crate::cluster::virtual_time::orders::Order;
 use crate::error::{Error, Result};
 use aftermath_core::servers::Protocol;
 use std::fs;
@@ -19,10 +20,11 @@ use std::time::{Duration, Instant};
 const GRACE: Duration = Duration::from_secs(10);
 
 pub fn start_and_stop(run: &Run, has_programs: bool) -> Result<()> {
+    let begun = Instant::now();
     let is_kept = |node: &&Node| snapshot::keeps(&run.spec, &node.role);
     let (servers, mut programs): (Vec<&Node>, Vec<&Node>) =
         run.nodes.iter().partition(|node| node.role.server.is_some());
-    programs.retain(|node| has_programs && is_kept(node));
+    let unstarted = Vec::from_iter(programs.extract_if(.., |it| !has_programs || !is_kept(it)));
     let (databases, mut forgetful): (Vec<&Node>, Vec<&Node>) =
         servers.iter().copied().partition(is_kept);
     let incomplete =
@@ -35,6 +37,8 @@ pub fn start_and_stop(run: &Run, has_programs: bool) -> Result<()> {
     let mut stand_ins = forgetful.clone();
     stand_ins.retain(|node| protocol_of(node).is_some_and(Protocol::is_stand_in));
     let mut traffic_before_programs = None;
+    // In a run, a task would have reached a program that does not wait for it.
+    forgetful.extend(unstarted);
 
     let mut waiting = [&servers[..], &programs].concat();
     while !waiting.is_empty() {
@@ -52,6 +56,9 @@ pub fn start_and_stop(run: &Run, has_programs: bool) -> Result<()> {
             traffic_before_programs = traffic(run, &stand_ins);
         }
         forgetful.extend(lasting);
+    }
+    if programs.iter().any(|node| has_left_more_than_files(node)) {
+        return incomplete();
     }
     in_parallel(&programs, |node| stop(node));
     // A database may now have an id that the stand-in of the next run would hand out again.
@@ -73,7 +80,19 @@ pub fn start_and_stop(run: &Run, has_programs: bool) -> Result<()> {
     for node in databases {
         fs::write(layout::outside(&layout::done(node.name())), "")?;
     }
-    Ok(())
+    let seconds = begun.elapsed().as_secs() + 1;
+    Ok(fs::write(layout::outside(snapshot::END_FILE), seconds.to_string())?)
+}
+
+/// Whether an installed task has left a process, a pipe or the like, which other nodes may need.
+fn has_left_more_than_files(node: &Node) -> bool {
+    let next_process = |after| Order::NextProcess { host: node.host.number, after }.give() as u32;
+    let is_special = |folder| snapshot::has_special_file(&layout::outside(folder));
+    // The first process of a host is its agent.
+    node.role.image.is_none()
+        && (next_process(next_process(0)) != 0
+            || is_special(layout::SHARED)
+            || is_special(node.name()))
 }
 
 fn protocol_of(node: &Node) -> Option<Protocol> {

@@ -31,7 +31,7 @@
 //! | `replicas` | makes the final reads of the other clients, and compares them |
 //! | `missing_writes` | counts the writes that each of them lacks |
 //! | `reads` | makes the reads that stay out of the history |
-//! | `first_start` | takes the place of all phases, to make the snapshot of nodes from images |
+//! | `first_start` | takes the place of all phases, to make the snapshot that other runs start from |
 //! | `self_test` | takes the place of the load and of finish, to test the recipe's client |
 //! | `application/` | takes the place of the workload and of finish, with inputs and outputs |
 

@@ -30,7 +30,7 @@ pub enum Purpose {
     Reference,
     /// Only the start and the `setup` of the nodes, whose folders are then cached.
     PrepareData,
-    /// Only the first start of nodes from images, whose disks are then cached.
+    /// Only the first start of some nodes, whose disks are then cached.
     Snapshot {
         has_programs: bool,
     },

@@ -8,11 +8,11 @@
 //! | `mounts` | the file system that a host sees |
 //! | `origin` | the paths of the sender of an archive |
 //! | `disk_copies` | the disks of the nodes, for an archive |
-//! | `dependencies` | what a run has used of the machine, so that a sweep can be resumed |
+//! | `listing`, `dependencies` | what a run has used of the machine, so that a sweep can be resumed |
 //! | `environment` | the variables that its commands get |
 //! | `prepared` | the cache of the data folders with which servers start |
 //! | `images` | the images of a run, and the volumes that they share |
-//! | `snapshot` | the cache of the disks of nodes from images, after their first start |
+//! | `snapshot/` | the cache of the disks of nodes after their first start |
 //! | `trust` | makes its programs trust the stand-ins |
 //! | `bundles` | finds the files in which those programs have their authorities |
 //! | `stop` | a run that stops at an instant, and stays for inspection |
@@ -24,6 +24,7 @@ pub mod environment;
 pub mod exchange;
 pub mod images;
 pub mod layout;
+pub mod listing;
 pub mod mounts;
 pub mod origin;
 pub mod prepared;
@@ -37,6 +38,7 @@ use crate::os::process::Process;
 use crate::os::spawn::subprocess;
 use crate::os::user;
 use aftermath_core::cluster::{Blindness, ClusterSpec, Control};
+use aftermath_core::dependencies::of_command;
 use aftermath_core::hosts::RunError;
 use aftermath_core::oversight;
 use aftermath_core::workload::{Recorded, WorkloadPlan};
@@ -138,22 +140,32 @@ fn prepare_folder(request: &Request) -> Result<Guard> {
     let guard = Guard::start(&std::env::temp_dir()).map_err(cannot_start)?;
     exchange::write_request(guard.folder(), request).map_err(cannot_start)?;
     if let Request::Run(spec, plan, purpose) = request {
-        dependencies::request(guard.folder()).map_err(cannot_start)?;
-        images::link(spec, guard.folder()).map_err(cannot_start)?;
-        provide_data(spec, plan, guard.folder())?;
-        if !matches!(purpose, Purpose::Snapshot { .. }) {
-            snapshot::provide(spec, guard.folder(), |keep| {
-                let mut maker = spec.clone();
-                // The archive has only the disks of the run itself.
-                maker.archiving.disks = None;
-                maker.computing = None;
-                let make = |has_programs| prepare(&maker, plan, Purpose::Snapshot { has_programs });
-                let (made, _) = make(true).or_else(|_| make(false))?;
-                keep(made.folder())
-            });
+        let makes_snapshot = matches!(purpose, Purpose::Snapshot { .. });
+        if makes_snapshot || of_command().is_some() {
+            listing::request(guard.folder()).map_err(cannot_start)?;
         }
+        images::link(spec, guard.folder()).map_err(cannot_start)?;
+        let tests_start = plan.application.as_ref().is_some_and(|it| it.has_fault_from_start);
+        if !makes_snapshot && !tests_start {
+            snapshot::provide(spec, guard.folder(), |maker| make_snapshot(maker, plan));
+        }
+        provide_data(spec, plan, guard.folder())?;
     }
     Ok(guard)
+}
+
+/// Makes the first start with the programs or, if a snapshot cannot keep their results, without.
+fn make_snapshot(maker: &ClusterSpec, plan: &WorkloadPlan) -> io::Result<Guard> {
+    let make = |has_programs| prepare(maker, plan, Purpose::Snapshot { has_programs });
+    // A task that resets a file of the machine must do so before every run.
+    let changes_machine = |made: &Guard| {
+        snapshot::has_installed_role(maker)
+            && listing::read(made.folder()).is_none_or(|files| files.changes_machine())
+    };
+    match make(true) {
+        Ok((made, _)) if !changes_machine(&made) => Ok(made),
+        _ => Ok(make(false)?.0),
+    }
 }
 
 /// Starts the sandbox in a prepared folder.
@@ -197,6 +209,10 @@ fn launch(request: &Request) -> Result<Guard> {
 fn provide_data(spec: &ClusterSpec, plan: &WorkloadPlan, folder: &Path) -> Result<()> {
     for (node, role) in spec.nodes() {
         let copy = folder.join(layout::prepared(&node));
+        // The snapshot has brought it.
+        if copy.exists() {
+            continue;
+        }
         let provided = if let Some(maker) = prepared::uncached_maker(spec, role) {
             std::fs::create_dir_all(folder.join(layout::PREPARED))
                 .and_then(|()| make_data(&maker, plan, &copy))

@@ -2,14 +2,15 @@
 //!
 //! An entry is named after a hash of all that it was made from: the script, its variables, and the
 //! size, date and inode of each file that the recipe lists in `depends_on`. So a changed recipe or an
-//! upgraded server finds no entry, and none is ever stale. A schema is not cached: each run applies it.
+//! upgraded server finds no entry, and none is ever stale. A schema is no part of it.
 //!
 //! A run for an archive makes its data anew, in the same way as an entry is made. It must list the
 //! files that the script reads, and they may exist only at the sender's paths within the sandbox.
 //!
 //! Without a usable cache, each node runs the script itself, as it does after the loss of its disk.
 
-use super::{environment, layout};
+use super::environment::{self, Variables};
+use super::layout;
 use crate::error::{Error, Result};
 use crate::os::cache;
 use crate::os::text::printable;
@@ -17,6 +18,7 @@ use aftermath_core::cache::DATA;
 use aftermath_core::cluster::{ClusterSpec, PreparedData, Role};
 use aftermath_core::finding::Archiving;
 use aftermath_core::hash::TraceHash;
+use std::collections::BTreeMap;
 use std::fs;
 use std::hash::{Hash, Hasher};
 use std::io;
@@ -62,6 +64,12 @@ impl Entry {
     }
 }
 
+/// The folders of the entries of all roles.
+pub fn entry_folders(spec: &ClusterSpec) -> io::Result<Vec<PathBuf>> {
+    let entries = spec.roles.iter().filter_map(|role| Entry::of(spec, role).transpose());
+    entries.map(|entry| Ok(entry.map_err(io::Error::other)?.folder)).collect()
+}
+
 /// The cluster that makes the data of a role, if the run is for an archive and so uses no cache.
 pub fn uncached_maker(spec: &ClusterSpec, role: &Role) -> Option<ClusterSpec> {
     let data = role.data.as_ref().filter(|_| spec.archiving != Archiving::default())?;
@@ -103,16 +111,7 @@ fn key(maker: &ClusterSpec, data: &PreparedData) -> io::Result<u64> {
     variables.insert("HERE".to_string(), maker.folder.display().to_string());
     variables.insert("PATH".to_string(), environment::path(maker, &maker.folder));
     variables.extend(role.variables.clone());
-    let listed = Command::new("/bin/sh")
-        .args(["-ec", &data.depends_on])
-        .env_clear()
-        .envs(&variables)
-        .current_dir(&maker.folder)
-        .stdin(Stdio::null())
-        .output()?;
-    if !listed.status.success() {
-        return Err(io::Error::other(printable(String::from_utf8_lossy(&listed.stderr).trim())));
-    }
+    let listed = list_dependencies(&data.depends_on, &variables, &maker.folder)?;
 
     let mut hash = TraceHash::default();
     (env!("CARGO_PKG_VERSION"), maker.deterministic, &data.script, role.uid).hash(&mut hash);
@@ -122,12 +121,33 @@ fn key(maker: &ClusterSpec, data: &PreparedData) -> io::Result<u64> {
             (name, value).hash(&mut hash);
         }
     }
-    for path in String::from_utf8_lossy(&listed.stdout).lines().filter(|line| !line.is_empty()) {
+    for path in listed.lines().filter(|line| !line.is_empty()) {
         let file = fs::metadata(maker.folder.join(path))
             .map_err(|error| io::Error::other(format!("{path}: {error}")))?;
         (file.ino(), file.len(), file.ctime(), file.ctime_nsec()).hash(&mut hash);
     }
     Ok(hash.finish())
+}
+
+/// The output of `depends_on`. Every run needs it, so a command runs the script only once.
+fn list_dependencies(script: &str, variables: &Variables, folder: &Path) -> io::Result<String> {
+    static KNOWN: Mutex<BTreeMap<(String, Variables), String>> = Mutex::new(BTreeMap::new());
+    let mut known = KNOWN.lock().expect("no thread has panicked");
+    let key = (script.to_string(), variables.clone());
+    if let Some(paths) = known.get(&key) {
+        return Ok(paths.clone());
+    }
+    let listed = Command::new("/bin/sh")
+        .args(["-ec", script])
+        .env_clear()
+        .envs(variables)
+        .current_dir(folder)
+        .stdin(Stdio::null())
+        .output()?;
+    if !listed.status.success() {
+        return Err(io::Error::other(printable(String::from_utf8_lossy(&listed.stderr).trim())));
+    }
+    Ok(known.entry(key).or_insert(String::from_utf8_lossy(&listed.stdout).into()).clone())
 }
 
 /// Copies a folder with its permissions and links. Sockets and pipes are left out.

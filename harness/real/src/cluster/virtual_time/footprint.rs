@@ -1,6 +1,6 @@
 //! Writes down what a run uses of this machine: its variables, and the files that its programs name.
 
-use crate::cluster::sandbox::{dependencies, environment, layout};
+use crate::cluster::sandbox::{environment, layout, listing};
 use aftermath_core::cluster::ClusterSpec;
 use aftermath_core::dependencies::FileListing;
 use aftermath_core::finding::{Access, FILE_USES_FILE, FileUse, SURROUNDINGS_FILE, Surroundings};
@@ -31,7 +31,7 @@ impl Footprint {
     /// `None` unless the run is asked for its footprint.
     pub fn of(spec: &ClusterSpec) -> Option<Footprint> {
         let folder = spec.archiving.footprint.clone();
-        if folder.is_none() && !Path::new(dependencies::LIST_FILES).exists() {
+        if folder.is_none() && !Path::new(listing::LIST_FILES).exists() {
             return None;
         }
         let mut footprint = Footprint {
@@ -122,7 +122,7 @@ impl Footprint {
 
     /// The files are added to those of earlier runs, such as the one that has prepared the data.
     pub fn write(&self) -> io::Result<()> {
-        fs::write(dependencies::USED_FILES, serde_json::to_vec(&self.listing)?)?;
+        fs::write(listing::USED_FILES, serde_json::to_vec(&self.listing)?)?;
         let Some(folder) = &self.folder else { return Ok(()) };
         fs::write(folder.join(SURROUNDINGS_FILE), serde_json::to_vec(&self.surroundings)?)?;
         let mut lines = Vec::new();

@@ -22,7 +22,7 @@ pub fn run(
     _: &WorkloadPlan,
     _: Vec<Option<LinkEffect>>,
     _: &[String],
-    _: bool,
+    _: i64,
 ) -> io::Result<()> {
     join()
 }

@@ -36,15 +36,14 @@ const HINT: &str = "a sweep cannot do without virtual time, but `aftermath run` 
 
 /// Runs the controller, and adds to its response the hash and what could not be simulated.
 /// `link_effects` has, for each fault of the plan, what it does to packets. Only the nodes in
-/// `with_copies` get durable copies of their files, which the others cannot notice. A run whose
-/// disks other runs start from `is_earlier`, so that its dates are in their past.
+/// `with_copies` get durable copies of their files, which the others cannot notice.
 pub fn run(
     controller: &mut Command,
     spec: &ClusterSpec,
     plan: &WorkloadPlan,
     link_effects: Vec<Option<LinkEffect>>,
     with_copies: &[String],
-    is_earlier: bool,
+    start_offset_ns: i64,
 ) -> io::Result<()> {
     let Topology { nodes, clients } = Topology::new(spec, plan.seed);
     let hosts = nodes.iter().map(|(host, _)| host).chain(clients.iter().map(|(host, _)| host));
@@ -69,7 +68,7 @@ pub fn run(
         nodes: nodes.len(),
         stop_after_ns: stop::requested_instant()?,
         stop_ns: None,
-        is_earlier,
+        start_offset_ns,
         disks: hosts.iter().map(disk).collect(),
     };
     let metering = usage::metering(spec, plan);
@@ -100,7 +99,7 @@ pub fn run(
 }
 
 struct Faults {
-    is_earlier: bool,
+    start_offset_ns: i64,
     footprint: Option<Rc<RefCell<Footprint>>>,
     watch: Rc<RefCell<Watch>>,
     watches_points: bool,
@@ -226,8 +225,8 @@ impl Supervisor for Faults {
         Ok(Answer::Number(0))
     }
 
-    fn is_earlier(&self) -> bool {
-        self.is_earlier
+    fn start_offset_ns(&self) -> i64 {
+        self.start_offset_ns
     }
 
     fn stop_ns(&self) -> Option<i64> {

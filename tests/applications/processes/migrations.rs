@@ -1,0 +1,68 @@
+//! Tasks of installed programs. They run once, and again whenever a copy of their results could be
+//! stale or incomplete.
+
+use super::project::Project;
+use crate::support::text_of;
+use std::fs;
+
+/// The shop, which starts only if `condition` succeeds after a task with this script.
+fn shop_with_task(script: &str, condition: &str) -> Project {
+    let project = Project::impatient_shop();
+    let roles = format!(
+        "[[nodes]]\nrole = 'task'\nonce = true\nstart = '''{script}'''\n\
+         [[nodes]]\nafter = ['task']\nsetup = '''{condition}'''"
+    );
+    project.edit("shop.toml", "[[nodes]]", &roles);
+    project
+}
+
+fn exit_of_sweep_is(project: &Project, code: i32) {
+    let options = ["--case", "correct", "--faults", "process-crash", "--limit", "1"];
+    project.aftermath(&[&["sweep", "shop.toml"][..], &options].concat()).exits(code);
+}
+
+const NOTE: &str = "echo ran >>$HERE/runs.txt";
+
+fn runs_of_task(script: &str, condition: &str) -> usize {
+    let project = shop_with_task(&format!("{NOTE}; {script}"), condition);
+    exit_of_sweep_is(&project, 0);
+    text_of(&project.folder.at("runs.txt")).lines().count()
+}
+
+#[test]
+#[ignore = "gate"]
+fn a_task_runs_once_and_the_clock_goes_on_from_its_end() {
+    let is_fresh = "age=$(($(date +%s) - $(cat $RUN/at))); test $age -ge 0 -a $age -le 3";
+    assert_eq!(runs_of_task("sleep 9; date +%s >$RUN/at", is_fresh), 1);
+}
+
+#[test]
+#[ignore = "gate"]
+fn the_next_command_reuses_the_results_until_a_file_of_the_task_changes() {
+    let project = shop_with_task("cat $HERE/*.sql >$RUN/schema", "! grep -q bad $RUN/schema");
+    project.folder.write("1.sql", "good");
+    let entries = || fs::read_dir(project.folder.at("cache/prepared")).unwrap().count();
+    exit_of_sweep_is(&project, 0);
+    exit_of_sweep_is(&project, 0);
+    assert_eq!(entries(), 1);
+    project.folder.write("2.sql", "bad");
+    exit_of_sweep_is(&project, 2);
+    project.folder.write("2.sql", "fit");
+    exit_of_sweep_is(&project, 0);
+}
+
+mod wide {
+    use super::*;
+
+    #[test]
+    #[ignore = "wide"]
+    fn a_task_whose_result_no_copy_keeps_runs_every_time() {
+        for (script, condition) in [
+            ("mkfifo $RUN/pipe", "test -p $RUN/pipe"),
+            ("(sleep 1; touch $RUN/late) &", "sleep 2; test -e $RUN/late"),
+            (": >$HERE/state", "test ! -s $HERE/state; echo used >$HERE/state"),
+        ] {
+            assert!(runs_of_task(script, condition) > 3, "{script}");
+        }
+    }
+}
