@@ -129,6 +129,11 @@ pub trait Connector {
         Err(cannot_show(source))
     }
 
+    /// As `read`, for several outputs of one database.
+    fn read_each(&mut self, sources: &[&Source]) -> Vec<io::Result<Vec<Row>>> {
+        sources.iter().map(|source| self.read(source)).collect()
+    }
+
     /// As `read`, with what is too restless for polls: the fields beside the list of a response,
     /// which may have the time of that response.
     fn read_whole(&mut self, source: &Source) -> io::Result<Reading> {

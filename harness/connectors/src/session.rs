@@ -18,7 +18,7 @@ pub type LogIn = fn(&mut Connection, &Server) -> Result<(), SendError>;
 pub struct Session {
     host: String,
     pub server: Server,
-    timeout: Duration,
+    pub timeout: Duration,
     log_in: LogIn,
     connection: Option<Connection>,
 }

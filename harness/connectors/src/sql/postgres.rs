@@ -7,12 +7,13 @@ use super::holdings::{Dialect, holdings};
 use super::stores::stores;
 use super::{Database, Table, postgres_dump, postgres_login, postgres_wire};
 use crate::connector::{Connector, Context, SendError, Skips, cannot_show, cannot_take};
-use crate::pattern;
 use crate::session::Session;
+use crate::{pattern, rows};
 use aftermath_core::application::{Destination, Message, Row, Source, Store};
 use aftermath_core::servers::{Holdings, Server};
 use std::collections::BTreeMap;
 use std::io;
+use std::time::Instant;
 
 /// Each row is counted once: a partition through its parent, and a table that inherits by itself.
 const DIALECT: Dialect = Dialect {
@@ -44,6 +45,9 @@ const OTHER_DATABASES: &str = "
 
 /// A client that has lost power keeps its locks until TCP notices, by default after two hours.
 const LOCK_WAITS: &str = "select count(*) from pg_locks where not granted";
+
+/// A locked table must not delay the rows of the others.
+const WITHOUT_WAITING: &str = "set local lock_timeout = 1;";
 
 const CONNECT: &str = "\\connect ";
 
@@ -136,6 +140,33 @@ impl Connector for Postgres {
             }
             _ => Err(cannot_show(source)),
         }
+    }
+
+    /// All queries go in one request. If the server rejects that, each is tried by itself.
+    fn read_each(&mut self, sources: &[&Source]) -> Vec<io::Result<Vec<Row>>> {
+        let queries = Vec::from_iter(sources.iter().map_while(|source| match source {
+            Source::Sql(query) => Some(query.as_str()),
+            _ => None,
+        }));
+        if queries.len() < sources.len().max(2) {
+            return sources.iter().map(|source| self.read(source)).collect();
+        }
+        let begun = Instant::now();
+        // A query may end with a comment.
+        let all = self.execute(&format!("{WITHOUT_WAITING}{}", queries.join("\n;")));
+        if let Ok(tables) = all
+            && tables.len() == queries.len()
+        {
+            let rows_of = |table: Table| Ok(rows::from_table(&table.columns, table.records));
+            return tables.into_iter().map(rows_of).collect();
+        }
+        let read = |query| {
+            if begun.elapsed() >= self.session.timeout {
+                return Err(io::ErrorKind::TimedOut.into());
+            }
+            self.rows(&format!("{WITHOUT_WAITING}{query}"))
+        };
+        queries.into_iter().map(read).collect()
     }
 
     fn holdings(&mut self, _outputs: &[&Source]) -> io::Result<Holdings> {

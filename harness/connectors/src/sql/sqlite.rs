@@ -77,19 +77,32 @@ impl Sqlite {
         }
         Ok(())
     }
-}
 
-impl Connector for Sqlite {
-    fn read(&mut self, source: &Source) -> io::Result<Vec<Row>> {
+    fn query_copies(&mut self, source: &Source) -> io::Result<Vec<Row>> {
         let Source::Sqlite { query, .. } = source else {
             return Err(cannot_show(source));
         };
-        self.refresh()?;
         let mut rows = Vec::new();
         for copy in self.copies.values_mut() {
             rows.append(&mut copy.rows(query)?);
         }
         Ok(rows)
+    }
+}
+
+impl Connector for Sqlite {
+    fn read(&mut self, source: &Source) -> io::Result<Vec<Row>> {
+        self.refresh()?;
+        self.query_copies(source)
+    }
+
+    fn read_each(&mut self, sources: &[&Source]) -> Vec<io::Result<Vec<Row>>> {
+        let refreshed = self.refresh();
+        let read = |source: &&Source| match &refreshed {
+            Ok(()) => self.query_copies(source),
+            Err(error) => Err(io::Error::other(error.to_string())),
+        };
+        sources.iter().map(read).collect()
     }
 
     fn holdings(&mut self, _outputs: &[&Source]) -> io::Result<Holdings> {

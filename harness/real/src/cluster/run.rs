@@ -26,6 +26,8 @@ pub struct Run {
     pub network: Arc<Network>,
     pub nodes: Vec<Node>,
     pub clients: Vec<ClientSlot>,
+    /// For each output of an application, the client that reads it.
+    pub readers: Vec<usize>,
     pub leaders: Leaders,
     pub workload: Lock<Progress>,
     /// The result so far, without the history and the leaders.

@@ -1,8 +1,8 @@
 //! The client of an application. It speaks the ordinary client protocol to the controller, which
 //! decides what is sent and read when.
 
-use super::description;
-use super::requests::{Delivery, NewRows, Request, TIMEOUT};
+use super::requests::{Delivery, NewRows, Polled, Request, TIMEOUT};
+use super::{description, readers};
 use crate::cluster::client::answer::GREETING;
 use aftermath_connectors::{Connector, Skips, for_input, for_output, inventory, to_server};
 use aftermath_core::application::{Application, Row, Source, View, counted};
@@ -10,7 +10,7 @@ use aftermath_core::cluster::ClusterSpec;
 use aftermath_core::servers::{Holdings, Protocol, Server};
 use serde::Deserialize;
 use serde_json::json;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, Write};
 
 pub const PART: &str = "application-client";
@@ -30,6 +30,8 @@ struct Client<'a> {
     /// One connector for each input, and one for each output. None connects before it is used.
     inputs: Vec<Box<dyn Connector>>,
     outputs: Vec<Box<dyn Connector>>,
+    /// For each output, the one whose connector it uses.
+    connector_of: Vec<usize>,
     /// The rows of each output at its last poll.
     last_read: Vec<Vec<Row>>,
     /// The same without the columns that the scenario ignores.
@@ -73,7 +75,8 @@ impl<'a> Client<'a> {
         }
         let polled = vec![BTreeMap::new(); outputs.len()];
         let last_read = vec![Vec::new(); outputs.len()];
-        Client { spec, application, servers, inputs, outputs, last_read, polled }
+        let connector_of = readers::first_of_each(spec);
+        Client { spec, application, servers, inputs, outputs, connector_of, last_read, polled }
     }
 
     /// Performs a request, and returns its answer as JSON.
@@ -93,10 +96,10 @@ impl<'a> Client<'a> {
                 self.use_other_nodes();
                 serde_json::to_string(&())?
             }
-            Request::Poll { output } => serde_json::to_string(&self.poll(output)?)?,
+            Request::Poll { outputs } => serde_json::to_string(&self.poll(&outputs))?,
             Request::Read { output } => {
                 let source = &self.application.outputs[output].source;
-                serde_json::to_string(&self.outputs[output].read_whole(source)?)?
+                serde_json::to_string(&self.outputs[self.connector_of[output]].read_whole(source)?)?
             }
             Request::Holdings => serde_json::to_string(&self.holdings()?)?,
             Request::Stores => {
@@ -130,15 +133,20 @@ impl<'a> Client<'a> {
         }
     }
 
-    fn read(&mut self, output: usize) -> io::Result<Vec<Row>> {
-        self.outputs[output].read(&self.application.outputs[output].source)
+    fn poll(&mut self, outputs: &[usize]) -> Vec<Polled> {
+        let sources =
+            Vec::from_iter(outputs.iter().map(|it| &self.application.outputs[*it].source));
+        let readings = self.outputs[self.connector_of[outputs[0]]].read_each(&sources);
+        let compare = |(output, read): (&usize, io::Result<Vec<Row>>)| {
+            Ok(self.new_rows(*output, read.map_err(|error| error.to_string())?))
+        };
+        outputs.iter().zip(readings).map(compare).collect()
     }
 
-    fn poll(&mut self, output: usize) -> io::Result<Option<NewRows>> {
-        let read = self.read(output)?;
+    fn new_rows(&mut self, output: usize, read: Vec<Row>) -> Option<NewRows> {
         // Most polls find nothing new, and this is the cheapest way to see that.
         if read == self.last_read[output] {
-            return Ok(None);
+            return None;
         }
         let view = View::of(&self.application.outputs[output]);
         let mut rows: Vec<Row> = read.iter().map(|row| view.project(row)).collect();
@@ -146,7 +154,7 @@ impl<'a> Client<'a> {
         self.last_read[output] = read;
         let present = counted(rows.iter().cloned());
         if present == self.polled[output] {
-            return Ok(None);
+            return None;
         }
         let mut earlier = std::mem::replace(&mut self.polled[output], present);
         rows.retain(|row| match earlier.get_mut(row) {
@@ -156,7 +164,7 @@ impl<'a> Client<'a> {
             }
             _ => true,
         });
-        Ok(Some(NewRows { rows, total }))
+        Some(NewRows { rows, total })
     }
 
     fn holdings(&mut self) -> io::Result<Holdings> {
@@ -168,7 +176,8 @@ impl<'a> Client<'a> {
             let held = connector.holdings(&sources).map_err(|error| at(node, &error))?;
             all.merge(located(held, node));
         }
-        for (output, connector) in outputs.iter().zip(&mut self.outputs) {
+        for first in BTreeSet::from_iter(&self.connector_of) {
+            let (output, connector) = (&outputs[*first], &mut self.outputs[*first]);
             if let Source::Sqlite { file, .. } = &output.source {
                 let held =
                     connector.holdings(&[&output.source]).map_err(|error| at(file, &error))?;

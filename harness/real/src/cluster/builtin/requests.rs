@@ -21,9 +21,9 @@ pub enum Request {
     Exchange(Box<Message>),
     /// Lets each input try its second node first from now on. The answer is `()`.
     UseOtherNodes,
-    /// Compares an output with the last read. The answer is `None` if nothing has changed, and
-    /// otherwise [`NewRows`].
-    Poll { output: usize },
+    /// Compares outputs that are read together with their last reads. The answer is a [`Polled`] for
+    /// each.
+    Poll { outputs: Vec<usize> },
     /// The answer is the `Reading` of an output.
     Read { output: usize },
     /// The answer is the `Holdings` of all servers.
@@ -33,6 +33,9 @@ pub enum Request {
     /// The answer is `()`.
     SkipSequences,
 }
+
+/// `None` if an output has not changed, or why it cannot be read.
+pub type Polled = Result<Option<NewRows>, String>;
 
 /// What a poll has found in an output that has changed.
 #[derive(Debug, Serialize, Deserialize)]

@@ -2,7 +2,7 @@
 //! processes is started yet.
 
 use super::fence;
-use crate::cluster::builtin::description;
+use crate::cluster::builtin::{description, readers};
 use crate::cluster::client::Client;
 use crate::cluster::client::answer::Answers;
 use crate::cluster::faults::{self, Needs};
@@ -54,6 +54,7 @@ pub fn build(spec: &ClusterSpec, plan: WorkloadPlan) -> io::Result<Run> {
         !spec.deterministic || spec.needs_leaders || workload.single_leader;
     Ok(Run {
         spec: spec.clone(),
+        readers: readers_of(spec, &plan),
         plan,
         network,
         nodes,
@@ -71,6 +72,19 @@ pub fn build(spec: &ClusterSpec, plan: WorkloadPlan) -> io::Result<Run> {
         tokens: Default::default(),
         ending: Default::default(),
     })
+}
+
+/// The first client sends the inputs, and each output has one of the others. Outputs that are read
+/// together use only the first of theirs, unless a fault names a reader.
+fn readers_of(spec: &ClusterSpec, plan: &WorkloadPlan) -> Vec<usize> {
+    let firsts = readers::first_of_each(spec);
+    let own = 1..=firsts.len();
+    let is_reader = |word: &str| own.clone().any(|client| client_name(client) == word);
+    let mut places = plan.faults.iter().map(|fault| faults::planned_place(&fault.place));
+    if places.any(|place| place.split([' ', ',']).any(is_reader)) {
+        return own.collect();
+    }
+    firsts.into_iter().map(|first| first + 1).collect()
 }
 
 /// Creates the files to which inputs append, so that a program can open them when it starts.

@@ -203,7 +203,11 @@ fn several_leaders(run: &Run, leaders: &[usize]) -> String {
 /// Starts the clients that are not running, and waits for their greetings.
 pub fn start_clients(run: &Run) -> Result<()> {
     let within = run.ready_within().min(GREETS_WITHIN);
-    in_parallel(&run.clients, |slot| slot.client.lock().connect(within)).into_iter().collect()
+    let is_used = |client: &usize| {
+        run.spec.application.is_none() || *client == 0 || run.readers.contains(client)
+    };
+    let used = (0..run.clients.len()).filter(is_used).map(|client| &run.clients[client]);
+    in_parallel(used, |slot| slot.client.lock().connect(within)).into_iter().collect()
 }
 
 /// Writes with one client after the other until a write is acknowledged. The leader's client is the

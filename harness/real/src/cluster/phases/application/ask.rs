@@ -20,11 +20,6 @@ const ATTEMPTS: u32 = 4;
 const RETRY: Duration = Duration::from_secs(1);
 const HELD_RETRY: Duration = Duration::from_millis(10);
 
-/// The client that reads an output.
-pub fn reader(output: usize) -> usize {
-    SENDER + 1 + output
-}
-
 /// Returns the answer, or why the request has failed. The outer error is one of aftermath itself.
 pub fn ask<T: DeserializeOwned>(
     run: &Run,

@@ -1,5 +1,5 @@
 //! The course of a run of an application, in which aftermath's own clients take the place of a
-//! workload. The first client sends the inputs, and each other one polls an output.
+//! workload. The first client sends the inputs, and the others poll the outputs.
 //!
 //! ```text
 //!                           time 0          end of the load
@@ -63,9 +63,9 @@ pub fn prepare(run: &'static Run) -> Result<&'static Progress> {
 pub fn execute(progress: &'static Progress) -> Result<()> {
     let run = progress.run;
     progress.note_activity();
-    for output in 0..progress.application.outputs.len() {
+    for group in outputs::watched_groups(progress) {
         thread::spawn(move || {
-            if let Err(error) = outputs::watch(progress, output) {
+            if let Err(error) = outputs::watch(progress, &group) {
                 run.abort(error);
             }
         });

@@ -1,13 +1,14 @@
 //! Polls the outputs of an application, to see when their rows arrive, and reads them at the end.
 
-use super::ask::{ask, ask_patiently, reader};
+use super::ask::{ask, ask_patiently};
 use super::progress::Progress;
 use super::staleness::Staleness;
-use crate::cluster::builtin::requests::{NewRows, Request};
+use crate::cluster::builtin::requests::{NewRows, Polled, Request};
 use crate::cluster::threads::in_parallel;
 use crate::error::{Error, Result};
 use aftermath_core::application::cells::TORN;
 use aftermath_core::application::{Change, OutputLog, Reading};
+use std::collections::BTreeMap;
 use std::sync::atomic::Ordering;
 use std::thread::sleep;
 use std::time::Duration;
@@ -23,35 +24,53 @@ const COSTLY_PERIOD: Duration = Duration::from_millis(500);
 /// The longest time between two polls of an output that owes no row.
 const PAUSE_MAX: Duration = Duration::from_secs(20);
 
-/// Notes the rows that the outputs have before any input. An output may not exist yet.
-pub fn read_initial_rows(progress: &Progress) -> Result<()> {
-    let outputs = 0..progress.application.outputs.len();
-    let results = in_parallel(outputs, |output| {
-        if let Ok(Some(NewRows { rows, .. })) = poll(progress, output)? {
-            add_change(progress, output, Change { at_ns: 0, gap_ns: 0, rows });
-        }
-        Ok(())
-    });
-    results.into_iter().collect()
+/// The outputs by their readers, and within those by a key.
+fn groups<K: Ord>(progress: &Progress, key: impl Fn(usize) -> K) -> Vec<Vec<usize>> {
+    let mut groups: BTreeMap<_, Vec<usize>> = BTreeMap::new();
+    for (output, reader) in progress.run.readers.iter().enumerate() {
+        groups.entry((reader, key(output))).or_default().push(output);
+    }
+    groups.into_values().collect()
 }
 
-/// Polls an output until the run is over. A failed read shows nothing new, as for any other reader.
+/// The outputs that are polled together. A large table has a longer period than the others.
+pub fn watched_groups(progress: &Progress) -> Vec<Vec<usize>> {
+    let logs = &progress.run.recorded.lock().application.outputs;
+    groups(progress, |output| {
+        let rows = logs[output].changes.first().map_or(0, |initial| initial.rows.len());
+        progress.application.outputs[output].period_with(rows)
+    })
+}
+
+/// Notes the rows that the outputs have before any input. An output may not exist yet.
+pub fn read_initial_rows(progress: &Progress) -> Result<()> {
+    let read = |group: Vec<usize>| poll_untimed(progress, &group);
+    in_parallel(groups(progress, |_| ()), read).into_iter().collect()
+}
+
+/// Polls some outputs until the run is over. A failed read shows nothing new, as for any other reader.
 ///
 /// Polls are most of the cost of a run. Once no row is owed, no time depends on them, and they only
 /// have to notice a change at all.
-pub fn watch(progress: &Progress, output: usize) -> Result<()> {
+pub fn watch(progress: &Progress, group: &[usize]) -> Result<()> {
     let run = progress.run;
-    let mut period = Duration::from_nanos(progress.application.outputs[output].period_ns);
-    let fast_periods = if period >= COSTLY_PERIOD { COSTLY_FAST_PERIODS } else { FAST_PERIODS };
+    let outputs = &progress.application.outputs;
+    let mut periods_ns = Vec::from_iter(group.iter().map(|output| outputs[*output].period_ns));
+    let is_costly = Duration::from_nanos(periods_ns[0]) >= COSTLY_PERIOD;
+    let fast_periods = if is_costly { COSTLY_FAST_PERIODS } else { FAST_PERIODS };
     let mut asked_ns = 0;
     let mut is_timed = true;
     let mut checked_activity = None;
-    let mut staleness = Staleness::new(progress, output);
+    let mut staleness = Staleness::new(progress, group[0]);
     loop {
+        let period = Duration::from_nanos(*periods_ns.iter().min().expect("a group has an output"));
         let activity = progress.last_activity();
         let quiet_for = activity.elapsed();
         if quiet_for >= 2 * period && checked_activity.replace(activity) != Some(activity) {
-            is_timed = needs_times(progress, output)?;
+            is_timed = false;
+            for output in group {
+                is_timed = is_timed || needs_times(progress, *output)?;
+            }
         }
         sleep(period.max(if is_timed {
             quiet_for / fast_periods
@@ -67,16 +86,17 @@ pub fn watch(progress: &Progress, output: usize) -> Result<()> {
             return Ok(());
         }
         let previous_ns = std::mem::replace(&mut asked_ns, run.now_ns());
-        match poll(progress, output)? {
-            Ok(Some(NewRows { rows, total })) => {
-                let period_ns = progress.application.outputs[output].period_with(total);
-                period = Duration::from_nanos(period_ns);
-                let at_ns = run.now_ns();
-                let gap_ns = if is_timed { at_ns - previous_ns } else { 0 };
-                add_change(progress, output, Change { at_ns, gap_ns, rows });
+        for (place, polled) in poll(progress, group)?.into_iter().enumerate() {
+            match polled {
+                Ok(Some(NewRows { rows, total })) => {
+                    periods_ns[place] = outputs[group[place]].period_with(total);
+                    let at_ns = run.now_ns();
+                    let gap_ns = if is_timed { at_ns - previous_ns } else { 0 };
+                    add_change(progress, group[place], Change { at_ns, gap_ns, rows });
+                }
+                Ok(None) => {}
+                Err(_) => staleness.note_failure(),
             }
-            Ok(None) => {}
-            Err(_) => staleness.note_failure(),
         }
     }
 }
@@ -90,15 +110,27 @@ fn needs_times(progress: &Progress, output: usize) -> Result<bool> {
     }
     match &progress.plan.goals[output] {
         Some(goal) if has_probed => {
-            let reading = ask::<Reading>(run, reader(output), Request::Read { output })?;
+            let reading = ask::<Reading>(run, run.readers[output], Request::Read { output })?;
             Ok(!reading.is_ok_and(|reading| goal.is_met(&reading.rows)))
         }
         goal => Ok(goal.is_some()),
     }
 }
 
-fn poll(progress: &Progress, output: usize) -> Result<Result<Option<NewRows>, String>> {
-    ask(progress.run, reader(output), Request::Poll { output })
+fn poll(progress: &Progress, group: &[usize]) -> Result<Vec<Polled>> {
+    let run = progress.run;
+    let answer = ask(run, run.readers[group[0]], Request::Poll { outputs: group.to_vec() })?;
+    Ok(answer.unwrap_or_else(|why| group.iter().map(|_| Err(why.clone())).collect()))
+}
+
+/// Notes the rows that no poll has seen yet.
+fn poll_untimed(progress: &Progress, group: &[usize]) -> Result<()> {
+    for (output, polled) in group.iter().zip(poll(progress, group)?) {
+        if let Ok(Some(NewRows { rows, .. })) = polled {
+            add_change(progress, *output, Change { at_ns: progress.run.now_ns(), gap_ns: 0, rows });
+        }
+    }
+    Ok(())
 }
 
 fn add_change(progress: &Progress, output: usize, change: Change) {
@@ -111,16 +143,16 @@ fn add_change(progress: &Progress, output: usize, change: Change) {
 /// Reads all rows of each output into the result, or else why that failed. A change that the polls
 /// have not seen yet counts as activity.
 pub fn read_all(progress: &Progress) -> Result<()> {
-    let outputs = 0..progress.application.outputs.len();
-    in_parallel(outputs, |output| read(progress, output)).into_iter().collect()
+    let read_group = |group: Vec<usize>| {
+        group.iter().try_for_each(|output| read(progress, *output))?;
+        poll_untimed(progress, &group)
+    };
+    in_parallel(groups(progress, |_| ()), read_group).into_iter().collect()
 }
 
 fn read(progress: &Progress, output: usize) -> Result<()> {
     let run = progress.run;
-    let reading = ask_patiently::<Reading>(run, reader(output), Request::Read { output })?;
-    if let Ok(Some(NewRows { rows, .. })) = poll(progress, output)? {
-        add_change(progress, output, Change { at_ns: run.now_ns(), gap_ns: 0, rows });
-    }
+    let reading = ask_patiently::<Reading>(run, run.readers[output], Request::Read { output })?;
     if let (Err(why), true) = (&reading, progress.plan.is_reference) {
         return Err(unreadable(progress, output, why));
     }

@@ -13,7 +13,6 @@
 //! asked, because the simulator cannot tell whether its answer depends on the time, as that of a
 //! view with `now()` or of a key that expires does.
 
-use super::ask::reader;
 use super::progress::Progress;
 use crate::cluster::node::Node;
 use crate::cluster::threads::rest_of_period;
@@ -41,7 +40,7 @@ impl Staleness {
     pub fn new(progress: &Progress, output: usize) -> Staleness {
         let changer = changer_of(progress, output);
         if changer != Changer::Unknown {
-            Order::Observer(progress.run.nodes.len() + reader(output)).give();
+            Order::Observer(progress.run.nodes.len() + progress.run.readers[output]).give();
         }
         Staleness { changer, polled_at: None }
     }

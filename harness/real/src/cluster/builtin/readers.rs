@@ -1,0 +1,36 @@
+//! Decides which outputs are read together.
+//!
+//! The tables of one SQLite file share one copy of it, and those of a PostgreSQL database share one
+//! connection. MySQL cannot be told not to wait for a locked table, which would delay all the others.
+
+use aftermath_core::application::{Output, Source};
+use aftermath_core::cluster::ClusterSpec;
+use aftermath_core::servers::Protocol;
+
+/// For each output, the first one that is read together with it, which may be itself.
+pub fn first_of_each(spec: &ClusterSpec) -> Vec<usize> {
+    let outputs = spec.application.as_ref().map_or(&[][..], |application| &application.outputs);
+    let first_of = |(own, output)| {
+        outputs.iter().position(|other| can_share(spec, output, other)).unwrap_or(own)
+    };
+    outputs.iter().enumerate().map(first_of).collect()
+}
+
+fn can_share(spec: &ClusterSpec, one: &Output, other: &Output) -> bool {
+    let protocol = one.nodes.first().and_then(|node| spec.server_at(node)?.protocol);
+    let has_same_database = match (&one.source, &other.source) {
+        (Source::Sqlite { file, .. }, Source::Sqlite { file: other, .. }) => file == other,
+        (Source::Sql(_), Source::Sql(_)) => protocol == Some(Protocol::Postgres),
+        _ => false,
+    };
+    has_same_database
+        && (&one.nodes, &one.not_pending) == (&other.nodes, &other.not_pending)
+        && is_one_query(one)
+        && is_one_query(other)
+}
+
+/// Further statements may change the session, and `\connect` changes the database.
+fn is_one_query(output: &Output) -> bool {
+    let (Source::Sql(query) | Source::Sqlite { query, .. }) = &output.source else { return false };
+    !query.trim_end().trim_end_matches(';').contains([';', '\\']) && !query.contains("set_config")
+}
