@@ -8,6 +8,7 @@
 //! | `races` | requests that overlap |
 //! | `production` | calls that fail, deploys, late steps, and slow or dead programs |
 //! | `refusals` | inputs that are refused after a crash |
+//! | `resends` | how long a run waits for a total that a resent input may have changed |
 //! | `flows` | inputs with a login and several requests, and those that append to a file |
 //! | `third_parties` | stand-ins with real names, over TLS and for mail |
 //! | `polls` | outputs that change by a timer or with the date |
@@ -39,6 +40,7 @@ mod races;
 mod recipe;
 mod recovery_times;
 mod refusals;
+mod resends;
 mod resuming;
 #[cfg(feature = "saved-runs")]
 mod saved_runs;

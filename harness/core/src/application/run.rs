@@ -44,6 +44,8 @@ pub struct ApplicationPlan {
     /// A run that has met its goals, and whose servers hold no work, ends when nothing has changed for
     /// this long. Any other run ends when nothing has changed for the drain time.
     pub quiet_ns: Nanos,
+    /// Whether a run may end after the quiet time if a resent input could explain its other rows.
+    pub may_end_early: bool,
     /// The run lasts at least this long.
     pub min_length_ns: Nanos,
 }
@@ -104,6 +106,9 @@ pub struct Observation {
     /// For how long nothing had changed when the run ended; `None` if it ended at its limit, while
     /// outputs or holdings were still changing.
     pub quiet_for_ns: Option<Nanos>,
+    /// Whether it has [ended early](ApplicationPlan::may_end_early). It then counts only if that
+    /// explanation is right.
+    pub has_ended_early: bool,
     /// The ends of the logs of the application's own nodes, to explain a reference run without rows.
     pub log_endings: String,
 }

@@ -12,7 +12,7 @@ use aftermath_core::seed::Seed;
 use aftermath_core::workload::{Recorded, WorkloadPlan};
 use aftermath_judge::history::HistoryRun;
 use aftermath_judge::record::RunId;
-use aftermath_record::record::Record;
+use aftermath_record::record::{Counts, Record, Status};
 use aftermath_scenario::config::{Scenario, ServiceCase};
 use std::sync::Arc;
 
@@ -48,6 +48,38 @@ impl RecordedKind for ApplicationKind<'_> {
         id: RunId,
         folder: Option<String>,
     ) -> (Record, Result<Recorded, RunError>) {
+        let (record, result) = self.run_once(plan, id, folder.clone(), self.may_end_early());
+        let has_ended_early = result.as_ref().is_ok_and(|run| run.application.has_ended_early);
+        if has_ended_early && !is_explained(&record) {
+            return self.run_once(plan, id, folder, false);
+        }
+        (record, result)
+    }
+}
+
+impl<'a> ApplicationKind<'a> {
+    /// `None` if the case is no application.
+    pub fn of(scenario: &'a Scenario, case: &'a ServiceCase) -> Option<ApplicationKind<'a>> {
+        let spec = case.config.cluster()?;
+        Some(ApplicationKind { scenario, case, spec, application: spec.application.as_ref()? })
+    }
+
+    /// Whether a run may skip the long wait for rows that a resent input has changed. Only the judge
+    /// can tell if that was right, so the run must be one that can be made again.
+    fn may_end_early(&self) -> bool {
+        self.spec.deterministic
+            && self.spec.computing.is_none()
+            && self.spec.archiving.disks.is_none()
+            && !self.application.outputs.iter().any(|output| output.is_end_to_end)
+    }
+
+    fn run_once(
+        &self,
+        plan: &WorkloadPlan,
+        id: RunId,
+        folder: Option<String>,
+        may_end_early: bool,
+    ) -> (Record, Result<Recorded, RunError>) {
         let ApplicationKind { scenario, case, .. } = *self;
         let (plan, expectation) = &self.expectation(plan);
         let spec = &*self.spec.for_plan(plan.application.as_ref());
@@ -56,6 +88,7 @@ impl RecordedKind for ApplicationKind<'_> {
         let mut result = match expectation {
             Ok(expectation) => {
                 expectation.inform(&mut informed);
+                informed.application.get_or_insert_default().may_end_early = may_end_early;
                 case.config.service.hosts.record(&informed)
             }
             Err(why) => Ok(Recorded { impossible: Some(why.clone()), ..Recorded::default() }),
@@ -69,14 +102,6 @@ impl RecordedKind for ApplicationKind<'_> {
             recorded.add_charges_file(&expectation.plain.usage.charges);
         }
         (record, result)
-    }
-}
-
-impl<'a> ApplicationKind<'a> {
-    /// `None` if the case is no application.
-    pub fn of(scenario: &'a Scenario, case: &'a ServiceCase) -> Option<ApplicationKind<'a>> {
-        let spec = case.config.cluster()?;
-        Some(ApplicationKind { scenario, case, spec, application: spec.application.as_ref()? })
     }
 
     /// The application as the cluster of one plan has it, which may be with discovered outputs.
@@ -127,6 +152,12 @@ impl<'a> ApplicationKind<'a> {
             None => Ok(run),
         }
     }
+}
+
+/// Whether a run has held with all rows of some run without faults.
+fn is_explained(record: &Record) -> bool {
+    let Counts { lost, pending, wrong, unexpected, .. } = record.counts;
+    record.status == Status::Held && lost + pending + wrong + unexpected == 0
 }
 
 /// Keeps the rows of each output beside the logs, in files that `aftermath compare` reads.

@@ -6,6 +6,7 @@
 //! | state | wait |
 //! |---|---|
 //! | the outputs have all rows of the reference run, and the servers hold nothing unusual | the quiet time |
+//! | the same with other values, after an input was resent | the quiet time, if the plan allows that |
 //! | a row is missing, or a server holds something unusual | the drain time |
 //! | after a short drain time, a row would count as lost, or a node keeps failing | the default drain time |
 //! | something keeps changing | several drain times, and then the run shows nothing |
@@ -19,7 +20,7 @@ use crate::cluster::node::{FAILURES_MAX, Node};
 use crate::cluster::phases::operator;
 use crate::cluster::threads::sleep_until;
 use crate::error::{Error, Result};
-use aftermath_core::application::{Output, OutputLog};
+use aftermath_core::application::{Observation, Output, OutputLog};
 use aftermath_core::hosts::{Exit, HostEnd};
 use aftermath_core::servers::Holdings;
 use aftermath_core::workload::LongOutage;
@@ -73,7 +74,8 @@ pub fn settle(progress: &Progress) -> Result<()> {
         if progress.plan.is_reference { progress.plan.quiet_ns } else { run.plan.drain_ns };
     let is_settled = await_rows(progress, Duration::from_nanos(drain_ns))?;
     let mut quiet_for = progress.quiet_for();
-    if is_settled && needs_confirmation(progress) {
+    let has_ended_early = run.recorded.lock().application.has_ended_early;
+    if is_settled && !has_ended_early && needs_confirmation(progress) {
         quiet_for = confirm(progress)?;
     }
     progress.is_over.store(true, Ordering::SeqCst);
@@ -118,7 +120,8 @@ fn confirm(progress: &Progress) -> Result<Duration> {
     let has_new_rows =
         changes(&run.recorded.lock().application.outputs) > changes(&earlier.outputs);
     if !has_new_rows && !has_met_goals(progress) {
-        run.recorded.lock().application = earlier;
+        let observation = &mut run.recorded.lock().application;
+        *observation = Observation { has_ended_early: observation.has_ended_early, ..earlier };
         return Ok(begun.elapsed());
     }
     run.note("rows came later than `drain_within`, and the run waited for them".to_string());
@@ -145,10 +148,14 @@ fn await_rows(progress: &Progress, drain: Duration) -> Result<bool> {
             progress.note_activity();
         }
         let is_usual = holdings.as_ref().is_ok_and(|holdings| !holdings.is_unusual(normal));
-        let is_done = is_usual && has_met_goals(progress) && !run.nodes.iter().any(is_failing);
+        let is_complete = has_met_goals(progress);
+        let is_done = is_usual
+            && (is_complete || may_differ_by_resend(progress))
+            && !run.nodes.iter().any(is_failing);
         let needed = if is_done { quiet } else { drain };
         let quiet_for = progress.quiet_for();
         if quiet_for >= needed || !is_in_time {
+            run.recorded.lock().application.has_ended_early = is_done && !is_complete;
             match holdings {
                 Ok(holdings) => run.recorded.lock().application.holdings = holdings,
                 Err(why) => run.doubt(why),
@@ -168,6 +175,17 @@ pub fn has_met_goals(progress: &Progress) -> bool {
             && outputs::torn_file(log).is_none()
             && goal.iter().all(|goal| goal.is_met(&log.rows))
     })
+}
+
+/// An input that takes effect twice changes totals and adds rows, and leaves none out.
+fn may_differ_by_resend(progress: &Progress) -> bool {
+    let observation = &progress.run.recorded.lock().application;
+    let mut outputs = observation.outputs.iter().zip(&progress.plan.goals);
+    progress.plan.may_end_early
+        && observation.sent.iter().any(|sent| sent.attempts() > 1)
+        && outputs.all(|(log, goal)| {
+            log.error.is_none() && goal.iter().all(|goal| log.rows.len() >= goal.rows.len())
+        })
 }
 
 fn ask_servers(progress: &Progress) -> Result<Result<Holdings, String>> {
