@@ -10,7 +10,7 @@
 use super::comparison::OutputDiff;
 use crate::rows::differences::WrongRow;
 use crate::rows::wording;
-use aftermath_core::application::Output;
+use aftermath_core::application::{Output, Source};
 use aftermath_record::words::plural;
 
 /// Takes back the differences of a discovered output that the user may not mind.
@@ -29,9 +29,12 @@ pub fn excuse(output: &Output, compared: &mut OutputDiff) {
             wording::row(row)
         ));
     } else if let Some(row) = found.duplicates.first() {
+        // SMTP has no key by which a server could drop a repeated mail.
+        let stricter =
+            if matches!(output.source, Source::Mails(_)) { "" } else { "\"exactly-once\" or " };
         compared.doubt = Some(format!(
             "has {} ({}), and no guarantee says whether it may; add [outputs.{name}] to the \
-             scenario, with guarantee = \"exactly-once\" or \"at-least-once\"",
+             scenario, with guarantee = {stricter}\"at-least-once\"",
             plural(found.duplicates.len() as u64, "duplicated row"),
             wording::row(row)
         ));

@@ -88,6 +88,22 @@ pub fn definition(output: &Output) -> Vec<String> {
         // The first node of a role has that role's name and a 1.
         [first, ..] => lines.push(line("on", first.strip_suffix('1').unwrap_or(first))),
     }
-    lines.push(format!("{}  # or \"at-least-once\"", line("guarantee", "exactly-once")));
+    lines.push(if matches!(output.source, Source::Mails(_)) {
+        format!("{}  # SMTP cannot drop a repeated mail", line("guarantee", "at-least-once"))
+    } else {
+        format!("{}  # or \"at-least-once\"", line("guarantee", "exactly-once"))
+    });
     lines
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn exactly_once_is_proposed_for_calls_and_not_for_mails() {
+        let proposal = |source| definition(&Output::new("sent", &[], source)).concat();
+        assert!(proposal(Source::Calls("*".into())).contains("exactly-once"));
+        assert!(!proposal(Source::Mails("*".into())).contains("exactly-once"));
+    }
 }
