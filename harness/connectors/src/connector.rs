@@ -145,6 +145,11 @@ pub trait Connector {
         Ok(Holdings::default())
     }
 
+    /// The names through which a query may change something.
+    fn names_with_effects(&mut self) -> io::Result<Vec<String>> {
+        Err(io::ErrorKind::Unsupported.into())
+    }
+
     /// Lists the places in which the server has data.
     fn stores(&mut self) -> io::Result<Vec<Store>> {
         Ok(Vec::new())

@@ -45,6 +45,9 @@ pub struct Points {
     pub locks: Vec<Point>,
     /// The indices of the sends of servers that their clients did not read during the load.
     pub unread: BTreeSet<usize>,
+    /// The indices of the reads at a database, and of their replies, up to which a node has provably
+    /// changed nothing since its previous point. Only the first run of a sweep has them.
+    pub silent: BTreeSet<usize>,
     /// By the index of a point, the outcomes with which a power loss there would probably leave
     /// neither what was synced nor what was written.
     pub partial_outcomes: BTreeMap<usize, Vec<Keeps>>,

@@ -99,6 +99,12 @@ pub struct WorkloadPlan {
 }
 
 impl WorkloadPlan {
+    /// Whether a sweep plans its faults from this run.
+    pub fn is_survey(&self) -> bool {
+        let is_reference = self.application.as_ref().is_some_and(|plan| plan.is_reference);
+        self.follows_steps && !self.has_fault_at_step() && !is_reference
+    }
+
     pub fn has_fault_at_step(&self) -> bool {
         self.faults.iter().any(|fault| matches!(fault.at, HostAt::Step { .. }))
     }

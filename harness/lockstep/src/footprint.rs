@@ -7,6 +7,7 @@
 use crate::call::Call;
 use crate::filter::FILTER;
 use crate::points::path_at;
+use crate::side_effects::WITH_SIDE_EFFECTS;
 use crate::thread::Origin;
 use crate::world::World;
 use aftermath_core::finding::Access;
@@ -38,9 +39,10 @@ pub fn filter() -> Filter {
         return FILTER;
     }
     let mut allowed = FILTER.allowed.to_vec();
-    allowed.retain(|number| !takes_path(*number));
+    allowed.retain(|number| !is_listed(*number));
     let mut allowed_unless = FILTER.allowed_unless.to_vec();
     allowed_unless.retain(|(number, ..)| !takes_path(*number));
+    allowed_unless.push((SYS_mmap, 3, BPF_JSET, MAP_SHARED));
     Filter { allowed: allowed.leak(), allowed_unless: allowed_unless.leak(), ..FILTER }
 }
 
@@ -54,8 +56,13 @@ impl World {
         let call = self.call_of(id);
         if self.is_tested(call.process) {
             self.report_paths(&call);
+            if let Some(host) = call.host
+                && WITH_SIDE_EFFECTS.contains(&call.number)
+            {
+                self.supervisor.note_side_effect(host);
+            }
         }
-        takes_path(call.number) && usually_passes(&call)
+        is_listed(call.number) && usually_passes(&call)
     }
 
     /// Reports what a process has just loaded. No call names the interpreter of a script.
@@ -94,9 +101,13 @@ impl World {
     pub fn is_only_listed(&self, id: Tracee) -> bool {
         self.supervisor.watches_files() && {
             let call = self.call_of(id);
-            takes_path(call.number) && usually_passes(&call)
+            is_listed(call.number) && usually_passes(&call)
         }
     }
+}
+
+fn is_listed(number: c_long) -> bool {
+    takes_path(number) || WITH_SIDE_EFFECTS.contains(&number)
 }
 
 fn takes_path(number: c_long) -> bool {

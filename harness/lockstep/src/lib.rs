@@ -23,7 +23,7 @@
 //! | `delay`, `stalls`, `stalling`, `transactions` | delaying one thread or one message |
 //! | `preemption` | drawing the calls at which threads are stalled |
 //! | `accounts`, `metering`, `charging`, `processor`, `speed` | measuring CPU time; letting it take time |
-//! | `footprint` | which files the programs use |
+//! | `footprint`, `side_effects` | which files the programs use; changes that are no points |
 //! | `watchdog`, `stretch`, `cores` | the parts that live in real time |
 
 #![cfg(all(
@@ -61,6 +61,7 @@ mod processor;
 mod procfs;
 mod reaping;
 mod schedule;
+mod side_effects;
 mod signals;
 mod socket;
 mod socket_list;

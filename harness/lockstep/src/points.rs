@@ -152,6 +152,9 @@ impl World {
         if self.supervisor.asks_for_sigterm() && self.handles_sigterm(host) {
             self.supervisor.note_sigterm_handler(host);
         }
+        if self.supervisor.asks_for_mappings(host) {
+            self.supervisor.note_mappings(host, self.has_lasting_mapping(host));
+        }
         if reaction != Reaction::GoOn {
             self.set_halted(host, true);
             self.awaiting_halt.wake_all();

@@ -54,6 +54,15 @@ pub trait Supervisor {
     /// Learns that the program of a host does.
     fn note_sigterm_handler(&mut self, host: usize);
 
+    /// Learns of a call that may change lasting data and is no point, if it watches files.
+    fn note_side_effect(&mut self, host: usize);
+
+    /// Whether it wants to know if a host has now mapped a file for writing.
+    fn asks_for_mappings(&self, host: usize) -> bool;
+
+    /// Takes the answer.
+    fn note_mappings(&mut self, host: usize, has_any: bool);
+
     /// What is to happen to the call whose points it has just been shown.
     fn take_delays(&mut self) -> Vec<Delay>;
 

@@ -54,7 +54,8 @@ def statuses_by_fault(records: Path) -> dict[str, set[str]]:
     statuses = defaultdict(set)
     for line in records.read_text().splitlines():
         record = json.loads(line)
-        for trial in record["history"].get("steps", {}).get("trial", []):
+        steps = record["history"].get("steps", {})
+        for trial in steps.get("trial", []) + steps.get("stands_for", []):
             statuses[trial["fault"]].add(record["status"])
     return statuses
 

@@ -43,6 +43,21 @@ const OTHER_DATABASES: &str = "
         and has_database_privilege(oid, 'connect')
     order by datname";
 
+/// Objects from the id 16384 on are the user's, and a function of the user's may write although it is
+/// declared stable. `*` stands for code that can run without being named.
+const NAMES_WITH_EFFECTS: &str = "
+    with functions as (
+        select p.oid, proname from pg_proc p join pg_language l on l.oid = prolang
+        where provolatile = 'v' or proname like '%to_xml%'
+            or p.oid >= 16384 and (prokind <> 'f' or lanname not in ('c', 'internal')))
+    select proname::text from functions
+    union select relname from pg_class where oid >= 16384 and (relhasrules or relrowsecurity)
+    union select typname from pg_type where oid >= 16384 and typtype = 'd'
+    union select '*' from pg_operator o join functions f on f.oid = oprcode where o.oid >= 16384
+    union select '*' from pg_cast c join functions f on f.oid = castfunc where c.oid >= 16384
+    union select '*' from pg_foreign_table
+    union select '*' from pg_event_trigger where evtevent = 'login'";
+
 /// A client that has lost power keeps its locks until TCP notices, by default after two hours.
 const LOCK_WAITS: &str = "select count(*) from pg_locks where not granted";
 
@@ -200,6 +215,14 @@ impl Connector for Postgres {
             }
         }
         Ok(all)
+    }
+
+    fn names_with_effects(&mut self) -> io::Result<Vec<String>> {
+        let mut all = self.records::<1>(NAMES_WITH_EFFECTS)?;
+        for name in self.other_databases()? {
+            all.extend(self.in_database(Some(&name)).records(NAMES_WITH_EFFECTS)?);
+        }
+        Ok(all.into_flattened())
     }
 
     fn skip_sequences(&mut self, skips: &mut Skips) -> io::Result<()> {

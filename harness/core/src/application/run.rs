@@ -7,6 +7,7 @@ use super::{Output, Store};
 use crate::servers::Holdings;
 use aftermath_units::Nanos;
 use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
 
 /// What a run of an application does, beside its faults.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
@@ -101,6 +102,9 @@ pub struct Observation {
     pub stores_before: Vec<Store>,
     /// The stores at the end of a reference run. A discovery leaves out those that keep changing.
     pub stores: Vec<Store>,
+    /// For each database that can tell, the names through which a query may change something. Only the
+    /// first run of a sweep asks.
+    pub names_with_effects: BTreeMap<String, Vec<String>>,
     /// The places that are missing among those, each with its error.
     pub unlisted: Vec<String>,
     /// For how long nothing had changed when the run ended; `None` if it ended at its limit, while

@@ -107,6 +107,12 @@ impl<'a> Client<'a> {
                 let stores = inventory(self.spec, self.application, &mut self.servers, &context);
                 serde_json::to_string(&stores)?
             }
+            Request::NamesWithEffects => {
+                let servers = self.servers.iter_mut();
+                let known =
+                    servers.filter_map(|(node, it)| Some((node, it.names_with_effects().ok()?)));
+                serde_json::to_string(&BTreeMap::from_iter(known))?
+            }
             Request::SkipSequences => serde_json::to_string(&self.skip_sequences()?)?,
         })
     }

@@ -30,6 +30,8 @@ pub enum Request {
     Holdings,
     /// The answer is the `Inventory`.
     Stores,
+    /// The answer is a map from the nodes of databases to such names.
+    NamesWithEffects,
     /// The answer is `()`.
     SkipSequences,
 }

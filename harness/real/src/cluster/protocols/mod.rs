@@ -8,6 +8,7 @@
 //! |---|---|
 //! | `detect` | recognises the protocol |
 //! | `amqp`, `http`, `kafka`, `mysql`, `nats`, `postgres`, `redis`, `smtp` | follow one protocol each |
+//! | `postgres_reads` | tells which requests to PostgreSQL only read |
 //! | `sql` | names SQL statements |
 //! | `protocol` | defines what the protocols have in common |
 //! | `exchanges` | turns the messages of one call into one [`Meaning`] |
@@ -23,6 +24,7 @@ mod kafka;
 mod mysql;
 mod nats;
 mod postgres;
+pub mod postgres_reads;
 mod protocol;
 mod redis;
 mod smtp;

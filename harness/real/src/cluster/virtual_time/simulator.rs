@@ -49,7 +49,6 @@ pub fn run(
     let hosts = nodes.iter().map(|(host, _)| host).chain(clients.iter().map(|(host, _)| host));
     let hosts =
         Vec::from_iter(hosts.map(|it| Host { name: it.name().into(), address: it.address }));
-    let watch = Rc::new(RefCell::new(Watch::new(spec, plan, &hosts)));
     let disk = |host: &Host| Disk {
         host: host.name.clone(),
         has_copies: with_copies.contains(&host.name),
@@ -57,6 +56,7 @@ pub fn run(
     };
     let delays = Delays::new(spec, plan, &hosts);
     let footprint = Footprint::of(spec).map(|footprint| Rc::new(RefCell::new(footprint)));
+    let watch = Rc::new(RefCell::new(Watch::new(spec, plan, &hosts, footprint.is_some())));
     let faults = Faults {
         footprint: footprint.clone(),
         watch: Rc::clone(&watch),
@@ -274,6 +274,19 @@ impl Supervisor for Faults {
 
     fn note_sigterm_handler(&mut self, host: usize) {
         self.watch.borrow_mut().note_sigterm_handler(host);
+    }
+
+    fn note_side_effect(&mut self, host: usize) {
+        self.watch.borrow_mut().silence.note_side_effect(host);
+    }
+
+    fn asks_for_mappings(&self, host: usize) -> bool {
+        let watch = self.watch.borrow();
+        watch.is_in_load() && watch.silence.asks_for_mappings(host)
+    }
+
+    fn note_mappings(&mut self, host: usize, has_any: bool) {
+        self.watch.borrow_mut().silence.note_mappings(host, has_any);
     }
 
     fn take_delays(&mut self) -> Vec<Delay> {

@@ -82,6 +82,8 @@ pub struct SweepScope {
     pub every_point: bool,
     /// Whether the runs also have faults of the scenario, which can change what a crash leaves.
     pub has_own_faults: bool,
+    /// Whether second faults follow. They do so only after some kinds of run.
+    pub has_second_faults: bool,
 }
 
 impl SweepScope {
@@ -119,6 +121,12 @@ pub struct SweptFault {
 }
 
 impl SweptFault {
+    /// The index of its point among those that it was planned from.
+    pub fn index_in(&self, points: &[Point]) -> Option<usize> {
+        let start = points.partition_point(|point| point.at_ns < self.point.at_ns);
+        (start..points.len()).find(|index| points[*index] == self.point)
+    }
+
     /// Its place in the table.
     pub fn cell(&self) -> TriedStep {
         let fault = self.kind.name().to_string();

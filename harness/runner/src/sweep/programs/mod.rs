@@ -9,7 +9,7 @@
 //! | Which kinds of fault are tried, and on which nodes? | `settings`, with `fault` |
 //! | At which points can a kind of fault come? | `survey` |
 //! | Which few points of a step stand for all of them? | `choice` |
-//! | Which faults would leave the same state? | `twins` |
+//! | Which faults would leave the same state? | `twins` at files, and `silent` at reads |
 //! | What is the plan, from those four? | `plan` |
 //! | Where does a second fault come? | `recovery` |
 //! | What is left out? | `not_tried` |
@@ -34,6 +34,7 @@ mod plan;
 mod recovery;
 mod settings;
 mod share;
+mod silent;
 mod survey;
 #[cfg(test)]
 mod tests;

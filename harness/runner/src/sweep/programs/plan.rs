@@ -4,7 +4,7 @@ use super::choice::ChosenPoints;
 use super::fault::{SweepScope, SweptFault, SweptFaultKind};
 use super::impact::is_lock;
 use super::survey::{ObservedRun, PointSurvey};
-use super::{not_tried, twins};
+use super::{not_tried, silent, twins};
 use aftermath_application::targets::late::LoadTiming;
 use aftermath_core::points::{Point, Points, Side};
 use aftermath_judge::steps::is_work;
@@ -154,11 +154,13 @@ impl CaseSweepPlan {
             self.row(step, count);
         }
         trials.sort_by_key(|trial| trial.rank);
-        self.trials.extend(if scope.every_point || scope.has_own_faults {
-            trials
-        } else {
-            twins::merge(trials, points)
-        });
+        if !scope.every_point && !scope.has_own_faults {
+            trials = twins::merge(trials, points);
+            if !scope.has_second_faults {
+                trials = silent::merge(trials, observed.points);
+            }
+        }
+        self.trials.extend(trials);
     }
 
     /// The row of a step. A new one comes after the others of its role.

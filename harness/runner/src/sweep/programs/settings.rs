@@ -93,6 +93,7 @@ impl CaseSweepSettings {
                 has_named_kinds: !is_default,
                 every_point: options.every_point,
                 has_own_faults: options.keeps_faults,
+                has_second_faults: options.has_second_faults,
             },
             keeps_faults: options.keeps_faults,
             down_ns: options.down_ns,

@@ -19,8 +19,19 @@ const WAIT_MIN_NS: Nanos = 20 * MILLISECOND;
 const BEFORE_STEP_NS: Nanos = 10 * MILLISECOND;
 
 /// These commands touch no data, so holding one up is no different from holding up the next.
-const WITHOUT_DATA: [&str; 9] =
-    ["connect", "HELLO", "CLIENT", "PING", "BEGIN", "START", "MAIL", "RCPT", DISCONNECT];
+const WITHOUT_DATA: [&str; 11] = [
+    "connect",
+    "HELLO",
+    "CLIENT",
+    "PING",
+    "BEGIN",
+    "START",
+    "SAVEPOINT",
+    "RELEASE",
+    "MAIL",
+    "RCPT",
+    DISCONNECT,
+];
 
 /// What a run without a fault at a step has shown.
 #[derive(Clone, Copy)]

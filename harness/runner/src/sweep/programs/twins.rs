@@ -42,8 +42,7 @@ fn origin(trial: &SweptFault, points: &[Point]) -> Option<usize> {
     {
         return None;
     }
-    let start = points.partition_point(|point| point.at_ns < trial.point.at_ns);
-    let mut index = (start..points.len()).find(|index| points[*index] == trial.point)?;
+    let mut index = trial.index_in(points)?;
     while let Some(previous) = points[..index].iter().rposition(|it| it.node == trial.point.node)
         && points[index].at_ns - points[previous].at_ns < WAIT_NS
         && changes_nothing(trial.kind, &points[previous], &points[index..])

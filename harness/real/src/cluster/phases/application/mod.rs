@@ -85,6 +85,7 @@ pub fn execute(progress: &'static Progress) -> Result<()> {
     settle::settle(progress)?;
     refusals::check_trust(progress)?;
     refusals::list_refused_keys(progress)?;
+    stores::read_catalogs(progress)?;
     stores::list_at_end(progress)
 }
 

@@ -36,6 +36,16 @@ pub fn list_at_end(progress: &Progress) -> Result<()> {
     Ok(())
 }
 
+/// Lets the first run of a sweep ask which queries may write. Without an answer, all of them may.
+pub fn read_catalogs(progress: &Progress) -> Result<()> {
+    let run = progress.run;
+    if run.plan.is_survey() && run.plan.faults.is_empty() {
+        let names = ask_patiently(run, SENDER, Request::NamesWithEffects)?.unwrap_or_default();
+        run.recorded.lock().application.names_with_effects = names;
+    }
+    Ok(())
+}
+
 fn list(progress: &Progress) -> Result<Inventory> {
     ask_patiently(progress.run, SENDER, Request::Stores)?
         .map_err(|why| Error::Harness(format!("cannot list the tables and streams: {why}")))

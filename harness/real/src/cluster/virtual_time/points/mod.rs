@@ -16,10 +16,12 @@
 //! | `stand_ins` | follows a connection to a stand-in, also through TLS |
 //! | `files` | names the files that it changes |
 //! | `dirty` | says where a power loss can tear a write, or keep a name without its data |
+//! | `silence` | finds the points that change nothing |
 //! | `triggers` | decides which faults start at a point |
 
 mod dirty;
 mod files;
+mod silence;
 mod sockets;
 mod stand_ins;
 mod triggers;
@@ -31,6 +33,7 @@ use aftermath_core::servers::Server;
 use aftermath_core::workload::{Recorded, WorkloadPlan};
 use aftermath_lockstep::{Event, Extent, Host, Reaction, Transfer};
 use dirty::DirtyFiles;
+use silence::Silence;
 use sockets::Sockets;
 use std::collections::BTreeMap;
 use std::net::{Ipv4Addr, SocketAddr};
@@ -94,12 +97,19 @@ pub struct Watch {
     /// For the address of each client's end, the indices of its server's sends since its last read.
     unread: BTreeMap<SocketAddr, Vec<usize>>,
     points: Points,
+    pub silence: Silence,
     pub triggers: Triggers,
 }
 
 impl Watch {
-    /// `hosts` has the nodes of the cluster, and then its clients.
-    pub fn new(spec: &ClusterSpec, plan: &WorkloadPlan, hosts: &[Host]) -> Watch {
+    /// `hosts` has the nodes of the cluster, and then its clients. Only a run that `lists_files` sees
+    /// all side effects.
+    pub fn new(
+        spec: &ClusterSpec,
+        plan: &WorkloadPlan,
+        hosts: &[Host],
+        lists_files: bool,
+    ) -> Watch {
         let nodes = spec.nodes().count();
         let triggers = Triggers::new(plan);
         let needs_log_lines = plan.observes_points || triggers.has_log_step();
@@ -114,7 +124,9 @@ impl Watch {
                 points.with_sigterm_handler.insert(node);
             }
         }
+        let finds_silence = lists_files && plan.is_survey();
         Watch {
+            silence: if finds_silence { Silence::of(spec) } else { Silence::default() },
             dirty,
             roles: spec.nodes().map(|(_, role)| role.name.clone()).collect(),
             servers: spec.nodes().map(|(_, role)| role.server.clone()).collect(),
@@ -154,14 +166,18 @@ impl Watch {
         }
     }
 
+    pub fn is_in_load(&self) -> bool {
+        matches!(self.phase, Phase::Load { .. })
+    }
+
     /// Whether a line that a node logs now is a point.
     pub fn watches_logs(&self) -> bool {
-        self.log_lines.is_some() && matches!(self.phase, Phase::Load { .. })
+        self.log_lines.is_some() && self.is_in_load()
     }
 
     /// Whether it matters now which bytes of a file a node writes.
     pub fn watches_extents(&self) -> bool {
-        !self.dirty.is_empty() && matches!(self.phase, Phase::Load { .. })
+        !self.dirty.is_empty() && self.is_in_load()
     }
 
     /// Whether a node has made a new step since this was last asked. Looking at its signals only
@@ -176,6 +192,7 @@ impl Watch {
 
     pub fn forget_socket(&mut self, socket: u64) {
         self.sockets.forget(socket);
+        self.silence.forget(socket);
     }
 
     /// Takes what the program of a host has just done, and says what becomes of that program.
@@ -194,7 +211,7 @@ impl Watch {
     }
 
     fn watches_locks(&self) -> bool {
-        self.is_application && matches!(self.phase, Phase::Load { .. })
+        self.is_application && self.is_in_load()
     }
 
     fn pass_file(
@@ -206,6 +223,8 @@ impl Watch {
         extent: Option<Extent>,
     ) -> Reaction {
         let Some(name) = files::name(&self.hosts[node].0, &self.private, path) else {
+            // `/dev/shm` outlives a crash.
+            self.silence.note_side_effect(node);
             return Reaction::GoOn;
         };
         // No power loss touches the folder that all nodes share.
@@ -259,13 +278,15 @@ impl Watch {
         let accepting = if transfer.side == Side::Server { host } else { peer };
         let server = self.servers.get(accepting).and_then(Option::as_ref);
         let action = if is_node { self.sockets.name(transfer, server, now_ns) } else { None };
+        let index = self.origin_ns().map(|_| self.points.list.len());
+        self.silence.pass([host, peer], transfer, action.as_ref(), index);
         let named_peer = Peer {
             host: self.hosts[peer].0.clone(),
             side: opposite(transfer.side),
             bytes: transfer.bytes.len() as u64,
         };
         let point = action.and_then(|action| self.add(host, now_ns, action, Some(named_peer)));
-        if !matches!(self.phase, Phase::Load { .. }) {
+        if !self.is_in_load() {
             return Reaction::GoOn;
         }
         match (transfer.side, transfer.is_sent) {
@@ -331,7 +352,7 @@ impl Watch {
     /// The points that the result of a run keeps, given the rest of that result.
     pub fn take_points(&mut self, plan: &WorkloadPlan, recorded: &Recorded) -> Points {
         let mut points = std::mem::take(&mut self.points);
-        if !plan.follows_steps && matches!(self.phase, Phase::Load { .. }) {
+        if !plan.follows_steps && self.is_in_load() {
             // The controller does not report the end of a load whose points are only observed.
             let is_of_load = |point: &Point| point.at_ns <= recorded.load_end_ns;
             points.list.retain(is_of_load);
@@ -340,6 +361,8 @@ impl Watch {
         }
         if plan.follows_steps {
             points.unread = self.unread.values().flatten().copied().collect();
+            points.silent =
+                self.silence.points(&points.list, &recorded.application.names_with_effects);
             points.triggers = self.triggers.points();
             points.step_names = self.triggers.names_of_quoted_lines();
         } else if !plan.observes_points {
