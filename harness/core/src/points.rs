@@ -21,6 +21,9 @@ pub const OPERATION_MARK: char = '#';
 /// A run that lists no points keeps this many points of a node before each of its faults.
 const POINTS_BEFORE_FAULT: usize = 300;
 
+/// The description of a commit names at most so many tables.
+const NAMED_TABLES_MAX: usize = 3;
+
 /// A node may still pass points for this long after a timed fault has started, ns.
 const INJECTION_NS: Nanos = 1_000_000;
 
@@ -48,6 +51,8 @@ pub struct Points {
     /// The indices of the reads at a database, and of their replies, up to which a node has provably
     /// changed nothing since its previous point. Only the first run of a sweep has them.
     pub silent: BTreeSet<usize>,
+    /// The commits of SQLite during the load. Only the first run of a sweep has them.
+    pub commits: Vec<SqliteCommit>,
     /// By the index of a point, the outcomes with which a power loss there would probably leave
     /// neither what was synced nor what was written.
     pub partial_outcomes: BTreeMap<usize, Vec<Keeps>>,
@@ -67,7 +72,42 @@ pub struct Points {
     pub step_names: BTreeMap<String, String>,
 }
 
+/// The changes of files with which SQLite commits one transaction.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct SqliteCommit {
+    pub tables: BTreeSet<String>,
+    /// The times of those points, in their order. No two calls of a run have the same time.
+    pub points_ns: Vec<Nanos>,
+    /// From this one on, the transaction survives a crash.
+    pub decided_ns: Nanos,
+}
+
+/// Writes "commit of items, orders".
+impl fmt::Display for SqliteCommit {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let named = Vec::from_iter(self.tables.iter().take(NAMED_TABLES_MAX).map(String::as_str));
+        let rest = if named.len() < self.tables.len() { " and others" } else { "" };
+        write!(f, "commit of {}{rest}", named.join(", "))
+    }
+}
+
 impl Points {
+    /// The commit of SQLite that a point is a part of.
+    pub fn commit_at(&self, point: &Point) -> Option<&SqliteCommit> {
+        if !matches!(point.action, Action::File(change, _) if change != FileChange::Lock) {
+            return None;
+        }
+        self.commits.iter().find(|commit| commit.points_ns.binary_search(&point.at_ns).is_ok())
+    }
+
+    /// The [phrase](Action::phrase) of a point with its commit: "syncing shop.db-wal (commit of orders)".
+    pub fn phrase(&self, point: &Point) -> String {
+        match self.commit_at(point) {
+            Some(commit) => format!("{} ({commit})", point.action.phrase()),
+            None => point.action.phrase(),
+        }
+    }
+
     /// The last points of each node before each of these faults hit it, in their order.
     pub fn before_faults(&self, faults: &[InjectedFault]) -> Vec<Point> {
         let mut kept = BTreeSet::new();

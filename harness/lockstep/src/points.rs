@@ -49,7 +49,8 @@ impl World {
         let (host, lock) = call.host.zip(Lock::of(call))?;
         let locked = path_of(call, call.int(0))?;
         let path = Some(PathBuf::from(lock.guarded_file(call, &locked.to_string_lossy())?));
-        self.report(host, Event::File { change: FileChange::Lock, path, extent: None });
+        let thread = call.thread.id();
+        self.report(host, Event::File { change: FileChange::Lock, path, extent: None, thread });
         let in_a_row = &mut self.thread(call.thread).transactions_in_a_row;
         *in_a_row = in_a_row.saturating_add(1);
         Some(lock)
@@ -93,7 +94,8 @@ impl World {
             let written_fd = state.changed_fd.filter(|_| change == FileChange::Write);
             let extent = (written_fd.zip(state.earlier_length))
                 .and_then(|(fd, length)| extent_of(call, fd, *result as u64, length));
-            let reaction = self.report(host, Event::File { change, path, extent });
+            let thread = call.thread.id();
+            let reaction = self.report(host, Event::File { change, path, extent, thread });
             if let Some(fd) = written_fd.filter(|_| reaction == Reaction::Halt) {
                 self.supervisor
                     .note_last_write(host, call.thread.file(&format!("fd/{fd}")).as_ref());

@@ -156,6 +156,8 @@ pub enum Event {
         path: Option<PathBuf>,
         /// Set for a write if the supervisor watches extents.
         extent: Option<Extent>,
+        /// The id of the thread, below whose root the path lies.
+        thread: i32,
     },
     /// It has written these bytes to the log of its host.
     Log(Vec<u8>),

@@ -441,6 +441,11 @@ fn describe(steps: &mut ProgramSteps, trials: &[&SweptFault], secrets: &Secrets)
         for injected in &mut steps.faults {
             if (&injected.node, &injected.step, injected.nth) == (&point.node, &name, point.nth) {
                 injected.before.clone_from(before);
+                if let Some(after) = &trial.after
+                    && !matches!(trial.form, FaultForm::InWait(_))
+                {
+                    injected.after.clone_from(after);
+                }
                 // A reply that came at once is a part of its request's step.
                 if let (Action::Reply(request, _), true) = (&point.action, is_at_reply) {
                     injected.after = request.to_string();

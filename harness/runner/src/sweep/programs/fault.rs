@@ -105,6 +105,8 @@ pub struct SweptFault {
     pub step: String,
     /// Where it comes in the program, in the words of `place.rs`.
     pub place: String,
+    /// The phrase of its point, if that is a part of a commit of SQLite.
+    pub after: Option<String>,
     /// What the node does next if the fault does not come.
     pub before: Option<String>,
     /// Its place among the trials of its step and kind, from 0.

@@ -6,7 +6,8 @@
 //! ```text
 //! in POST /orders, before any change
 //! in POST /orders, after COMMIT of UPDATE orders
-//! in POST /orders, after sync shop.db-wal #2
+//! in POST /orders, after commit of items, orders
+//! in POST /orders, after sync orders.log #2
 //! ```
 //!
 //! Baselines store these words, so they must not change.
@@ -50,7 +51,12 @@ fn changes(run: &Points, steps: &Steps, indices: &[usize]) -> Vec<String> {
     for index in changing.clone() {
         let point = &points[index];
         let before = previous.replace(index);
-        if ends_transaction(point) {
+        if let Some(commit) = run.commit_at(point) {
+            // Until then, SQLite would roll it back.
+            if point.at_ns == commit.decided_ns {
+                changes.push(commit.to_string());
+            }
+        } else if ends_transaction(point) {
             // A transaction that has only read changes nothing.
             let is_to_same_server =
                 |it: &usize| *it < index && host_of(&points[*it]) == host_of(point);

@@ -65,13 +65,13 @@ impl CaseSweepPlan {
     /// Adds the overlaps just before a node locks a file. Among the other points, these would only
     /// tell more circumstances apart, so they are planned by themselves.
     fn add_locks(&mut self, observed: ObservedRun, scope: &SweepScope) {
-        let Points { list, locks, .. } = observed.points;
+        let Points { list, locks, commits, .. } = observed.points;
         if locks.is_empty() || !scope.kinds.contains(&SweptFaultKind::Overlap) {
             return;
         }
         let mut list = [&list[..], locks].concat();
         list.sort_by_key(|point| point.at_ns);
-        let points = &Points { list, ..Points::default() };
+        let points = &Points { list, commits: commits.clone(), ..Points::default() };
         let is_lock = |step: &Step| is_lock(&points.list[step.points[0]]);
         self.add(ObservedRun { points, ..observed }, scope, LoadTiming::default(), is_lock);
     }

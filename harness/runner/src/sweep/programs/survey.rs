@@ -221,13 +221,15 @@ impl<'a> PointSurvey<'a> {
             (SweptFaultKind::Overlap, _) => server_of(point).is_none(),
             _ => true,
         };
+        let run = self.observed.points;
         SweptFault {
             kind,
-            place: place_of(self.observed.points, self.steps, index, has_effect),
+            place: place_of(run, self.steps, index, has_effect),
             point: point.clone(),
             role: step.role.clone(),
             step: step.name.clone(),
-            before: if kind.interrupts() { next.map(|next| next.action.phrase()) } else { None },
+            after: run.commit_at(point).map(|_| run.phrase(point)),
+            before: if kind.interrupts() { next.map(|next| run.phrase(next)) } else { None },
             rank,
             impact: self.impact(step, kind, index),
             is_at_reply: self.steps.step_of(index).is_none(),

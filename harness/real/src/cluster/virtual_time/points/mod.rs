@@ -15,6 +15,7 @@
 //! | `sockets` | names what a node sends and receives |
 //! | `stand_ins` | follows a connection to a stand-in, also through TLS |
 //! | `files` | names the files that it changes |
+//! | `sqlite` | finds the commits of SQLite among them, with their tables |
 //! | `dirty` | says where a power loss can tear a write, or keep a name without its data |
 //! | `silence` | finds the points that change nothing |
 //! | `triggers` | decides which faults start at a point |
@@ -23,6 +24,7 @@ mod dirty;
 mod files;
 mod silence;
 mod sockets;
+mod sqlite;
 mod stand_ins;
 mod triggers;
 
@@ -35,6 +37,7 @@ use aftermath_lockstep::{Event, Extent, Host, Reaction, Transfer};
 use dirty::DirtyFiles;
 use silence::Silence;
 use sockets::Sockets;
+use sqlite::{FilePoint, SqliteCommits};
 use std::collections::BTreeMap;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::path::Path;
@@ -97,6 +100,8 @@ pub struct Watch {
     /// For the address of each client's end, the indices of its server's sends since its last read.
     unread: BTreeMap<SocketAddr, Vec<usize>>,
     points: Points,
+    /// Only the first run of a sweep looks for them.
+    commits: Option<SqliteCommits>,
     pub silence: Silence,
     pub triggers: Triggers,
 }
@@ -127,6 +132,7 @@ impl Watch {
         let finds_silence = lists_files && plan.is_survey();
         Watch {
             silence: if finds_silence { Silence::of(spec) } else { Silence::default() },
+            commits: plan.is_survey().then(SqliteCommits::default),
             dirty,
             roles: spec.nodes().map(|(_, role)| role.name.clone()).collect(),
             servers: spec.nodes().map(|(_, role)| role.server.clone()).collect(),
@@ -202,8 +208,8 @@ impl Watch {
                 self.pass_transfer(host, now_ns, &transfer, can_be_lost)
             }
             Event::File { change: FileChange::Lock, .. } if !self.watches_locks() => Reaction::GoOn,
-            Event::File { change, path, extent } if host < self.nodes => {
-                self.pass_file(host, now_ns, change, path.as_deref(), extent)
+            Event::File { change, path, extent, thread } if host < self.nodes => {
+                self.pass_file(host, now_ns, change, path.as_deref(), extent, thread)
             }
             Event::Log(bytes) if host < self.nodes => self.pass_log(host, now_ns, &bytes),
             Event::File { .. } | Event::Log(_) => Reaction::GoOn,
@@ -221,6 +227,7 @@ impl Watch {
         change: FileChange,
         path: Option<&Path>,
         extent: Option<Extent>,
+        thread: i32,
     ) -> Reaction {
         let Some(name) = files::name(&self.hosts[node].0, &self.private, path) else {
             // `/dev/shm` outlives a crash.
@@ -233,6 +240,11 @@ impl Watch {
         let Some(point) = self.add(node, now_ns, Action::File(change, name.general), None) else {
             return Reaction::GoOn;
         };
+        if let Some((commits, path)) = self.commits.as_mut().zip(path.and_then(Path::to_str))
+            && change != FileChange::Lock
+        {
+            commits.pass(&FilePoint { node, thread, at_ns: point.at_ns, change, path, extent });
+        }
         if is_at_risk && let Some(dirty) = self.dirty.get_mut(node) {
             let outcomes = dirty.pass(change, path, extent);
             let is_listed = index < self.points.list.len();
@@ -363,6 +375,7 @@ impl Watch {
             points.unread = self.unread.values().flatten().copied().collect();
             points.silent =
                 self.silence.points(&points.list, &recorded.application.names_with_effects);
+            points.commits = self.commits.take().unwrap_or_default().done;
             points.triggers = self.triggers.points();
             points.step_names = self.triggers.names_of_quoted_lines();
         } else if !plan.observes_points {
