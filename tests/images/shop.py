@@ -47,6 +47,10 @@ def check(folder, options):
     code, broken = sweep(folder, "no", "--faults", "process-crash", "--step", "/v1/charges")
     assert code == 1 and broken, code
     assert all((run["counts"]["duplicates"], run["counts"]["lost"]) == (1, 0) for run in broken)
+    # The image has the same file as the project, so the finding names that one.
+    calls = [call for run in broken for call in run["history"]["steps"].get("source", [])]
+    lines = [(call["lines"][0]["file"], call["lines"][0]["code"]) for call in calls]
+    assert lines == [("shop/tasks.py", "stripe.Charge.create("), ("shop/tasks.py", "order.save()")], lines
     # The customer's password is in the image, so the login needs the real one.
     packing = ["--archive", "twice.tar.gz", "--keep-secrets"]
     assert aftermath(folder, *broken[0]["replay"].split()[1:], *packing) == 0

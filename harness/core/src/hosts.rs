@@ -7,6 +7,7 @@ use crate::cluster::Control;
 pub use crate::injection::{
     Exit, HostAt, HostEnd, HostFault, HostPlace, HostPoint, InjectedFault, LeftOut, PointKind,
 };
+use crate::source_lines::{SourceLine, WantedCall};
 use crate::stopped::StopOutcome;
 use crate::workload::{Recorded, WorkloadPlan};
 use aftermath_check::Checker;
@@ -127,6 +128,12 @@ pub trait Hosts: Send + Sync {
     /// If the run fails before that instant, or the backend cannot stop one.
     fn stop_at(&self, _plan: &WorkloadPlan, _at_ns: Nanos) -> Result<StopOutcome, RunError> {
         Err(RunError::unsupported("only a deterministic cluster can be stopped"))
+    }
+
+    /// For each of these calls in the run of a plan, the user's lines that have made it, the innermost
+    /// first. A call has none unless they are certain.
+    fn source_lines(&self, _plan: &WorkloadPlan, calls: &[WantedCall]) -> Vec<Vec<SourceLine>> {
+        vec![Vec::new(); calls.len()]
     }
 
     /// Makes a control run. If acknowledged data survives it, returns why no crash of this system

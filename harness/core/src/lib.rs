@@ -26,6 +26,7 @@ pub mod points;
 mod registry;
 pub mod seed;
 pub mod servers;
+pub mod source_lines;
 pub mod stopped;
 pub mod survival;
 pub mod units;

@@ -111,6 +111,7 @@ impl World {
         if !self.thread(id).registers.is_64_bit_program() {
             return Err(Failure::Refused("is a 32-bit program, which cannot be traced".into()));
         }
+        self.load_hook(id).map_err(Failure::untraceable)?;
         self.prepare_program(id).and_then(|()| self.settle()).map_err(Failure::untraceable)
     }
 

@@ -24,6 +24,7 @@
 //! | `preemption` | drawing the calls at which threads are stalled |
 //! | `accounts`, `metering`, `charging`, `processor`, `speed` | measuring CPU time; letting it take time |
 //! | `footprint`, `side_effects` | which files the programs use; changes that are no points |
+//! | `inspector`, `inspecting` | asking programs for their stacks |
 //! | `watchdog`, `stretch`, `cores` | the parts that live in real time |
 
 #![cfg(all(
@@ -49,6 +50,8 @@ mod file;
 mod filter;
 mod footprint;
 mod hand_over;
+mod inspecting;
+mod inspector;
 mod locks;
 mod memory;
 mod metering;
@@ -86,6 +89,7 @@ pub use accounts::Metering;
 pub use aftermath_interpose::trace::step::refused_calls;
 pub use aftermath_service::network::{Network, Unsent};
 pub use delay::{Delay, StallOrder};
+pub use inspector::{Caller, FIRST_HOOK_FD, Inspector, InspectorOrder};
 pub use supervisor::{Answer, Ending, Event, Extent, Host, HostProcess, Reaction, Supervisor};
 pub use tap::Transfer;
 

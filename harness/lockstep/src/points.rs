@@ -176,7 +176,7 @@ impl World {
 
     /// Halts or resumes the processes that the program of a host has now. Those of a later start
     /// are not halted.
-    fn set_halted(&mut self, host: usize, is_halted: bool) {
+    pub fn set_halted(&mut self, host: usize, is_halted: bool) {
         for process in self.processes.values_mut() {
             if process.host == Some(host) && process.origin == Origin::Program {
                 process.is_halted = is_halted;

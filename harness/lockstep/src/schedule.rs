@@ -34,6 +34,10 @@ impl World {
         let counter_trap = CounterTrap::install();
         while self.status.is_none() && self.time.now < end {
             self.stop_if_due();
+            self.obey_inspector()?;
+            if self.supervisor.inspector().is_some_and(|inspector| inspector.is_done()) {
+                break;
+            }
             self.deliver_due()?;
             let Some(id) = self.pick(last) else {
                 let Some(next) = self.next_event() else { break };
@@ -92,11 +96,12 @@ impl World {
         Ok(())
     }
 
-    fn next_event(&self) -> Option<i64> {
+    fn next_event(&mut self) -> Option<i64> {
+        let inspection = self.supervisor.inspector().and_then(|inspector| inspector.next_ns());
         let packet = self.network.next_event().map(|ms| ms as i64 * MILLISECOND);
         let timers = self.timers.values().filter_map(|it| Some(self.time.due(it.host, it.next?)));
         let alarm = self.alarms.first().map(|(at, _)| *at);
-        timers.chain(packet).chain(alarm).chain(self.next_end_of_work()).min()
+        timers.chain(packet).chain(alarm).chain(inspection).chain(self.next_end_of_work()).min()
     }
 
     fn pick(&mut self, last: Tracee) -> Option<Tracee> {
@@ -164,7 +169,7 @@ impl World {
     /// Tries the call at which a thread has stopped. An interrupted call is `Unscheduled`.
     fn attempt(&mut self, id: Tracee) -> Result {
         let call = self.call_of(id);
-        let answer = match self.hold_before(&call) {
+        let answer = match self.inspect_call(&call).or_else(|| self.hold_before(&call)) {
             Some(outcome) => Ok(outcome),
             None => self.answer(&call),
         };
@@ -204,6 +209,7 @@ impl World {
         if let Some(futex) = wait.futex {
             self.process(call.process).futex_waits.remove(&(futex.address, futex.serial));
         }
+        self.obey_inspector()?;
         Ok(outcome)
     }
 

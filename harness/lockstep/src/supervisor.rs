@@ -1,6 +1,7 @@
 //! What the caller of a run gives and gets.
 
 use crate::delay::{Delay, StallOrder};
+use crate::inspector::Inspector;
 use crate::tap::Transfer;
 use aftermath_core::computing::Usage;
 use aftermath_core::finding::Access;
@@ -92,6 +93,9 @@ pub trait Supervisor {
 
     /// Takes the file whose write was the last call of a host before a halt.
     fn note_last_write(&mut self, host: usize, file: &Path);
+
+    /// Set in a run that asks its programs for their stacks.
+    fn inspector(&mut self) -> Option<&mut dyn Inspector>;
 
     /// The time at which the run is to stop for good, once that is known.
     fn stop_ns(&self) -> Option<i64>;

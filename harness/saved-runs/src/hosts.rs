@@ -5,6 +5,7 @@ use aftermath_core::ClusterBackend;
 use aftermath_core::cluster::{ClusterSpec, Control};
 use aftermath_core::hosts::{Capabilities, Hosts, Request, Response, RunError};
 use aftermath_core::image::UsedImage;
+use aftermath_core::source_lines::{SourceLine, WantedCall};
 use aftermath_core::stopped::StopOutcome;
 use aftermath_core::workload::{Recorded, WorkloadPlan};
 use std::sync::Arc;
@@ -48,6 +49,16 @@ impl Hosts for SavedHosts {
 
     fn stop_at(&self, plan: &WorkloadPlan, at_ns: u64) -> Result<StopOutcome, RunError> {
         self.real.stop_at(plan, at_ns)
+    }
+
+    /// The lines are saved as the only log of an empty run.
+    fn source_lines(&self, plan: &WorkloadPlan, calls: &[WantedCall]) -> Vec<Vec<SourceLine>> {
+        let answer = self.answers.run(&Question::new("lines", &self.spec, &(plan, calls)), || {
+            let json = serde_json::to_vec(&self.real.source_lines(plan, calls));
+            let logs = vec![(String::new(), json.expect("lines are plain data"))];
+            Ok(Recorded { logs, ..Recorded::default() })
+        });
+        answer.ok().and_then(|run| serde_json::from_slice(&run.logs[0].1).ok()).unwrap_or_default()
     }
 
     fn images(&self) -> Vec<UsedImage> {

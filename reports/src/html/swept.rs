@@ -93,6 +93,7 @@ fn finding(row: &Row, index: usize, finding: &Finding) -> Result<Value, RenderEr
     Ok(context! {
         mark => Serde(words::finding(outcome)),
         standing => words::standing(finding),
+        source => Serde(finding.source().to_vec()),
         reason => open_reason(record),
         sightings => Serde(words::sightings(finding)),
         told => Serde(explain(record)),

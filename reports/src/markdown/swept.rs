@@ -90,6 +90,9 @@ fn finding(index: usize, finding: &Finding) -> String {
     if let Some(reason) = open_reason(record) {
         text += &format!("{}\n", item(&reason));
     }
+    if !finding.source().is_empty() {
+        text += &format!("{}\n", fenced("text", &words::source_lines(finding.source())));
+    }
     text += &format!("{}\n", fenced("sh", std::slice::from_ref(&record.replay)));
     if let Some(sightings) = words::sightings(finding) {
         let items: String = sightings.lines.iter().map(|line| item(line)).collect();

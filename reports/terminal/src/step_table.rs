@@ -3,6 +3,7 @@
 
 use crate::history_summary::late_note;
 use aftermath_record::format::history::kind;
+use aftermath_record::format::program_steps::{CallSource, SourceLine};
 use aftermath_record::format::record::Status;
 use aftermath_record::summary::findings::Finding;
 use aftermath_record::summary::row::Row;
@@ -319,6 +320,21 @@ fn allowed(table: &StepTable) -> String {
 /// A finding: "✕ crashed after XACK orders, before INSERT payments: value 7 lost".
 pub fn finding(outcome: &StepOutcome) -> Mark {
     Mark::of_ending(outcome.ending, step_run::finding(&outcome.record).unwrap_or_default())
+}
+
+/// One line for each call beside the fault of a finding: "after  shop/views.py:17  order.save()".
+/// If both calls go through one helper, their callers are named, which differ.
+pub fn source_lines(calls: &[CallSource]) -> Vec<String> {
+    let depth = match calls {
+        [one, other] => one.lines.iter().zip(&other.lines).position(|(one, other)| one != other),
+        _ => None,
+    };
+    let width = calls.iter().map(|call| call.relation.len()).max().unwrap_or(0);
+    let line_of = |call: &CallSource| {
+        let SourceLine { file, line, code } = call.lines.get(depth.unwrap_or(0))?;
+        Some(format!("{:width$} {file}:{line}  {code}", call.relation).trim_end().to_owned())
+    };
+    calls.iter().filter_map(line_of).collect()
 }
 
 /// The name of the finding with this index, by which cells refer to it: "#1".

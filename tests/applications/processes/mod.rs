@@ -21,6 +21,7 @@
 //! | `machine` | the errors on a machine that cannot sweep |
 //! | `resuming` | sweeps that are cut short, and go on unless the program has changed |
 //! | `known_findings` | the baseline of a sweep |
+//! | `source_lines` | the lines of code in a finding, for each runtime |
 //! | `saved_runs` | real runs that are saved, and judged again without processes |
 //! | `orders` | the four designs of `scenarios/applications/orders` |
 
@@ -44,6 +45,7 @@ mod resends;
 mod resuming;
 #[cfg(feature = "saved-runs")]
 mod saved_runs;
+mod source_lines;
 mod template;
 mod third_parties;
 mod unwatched;

@@ -16,6 +16,7 @@
 //! | `preflight` | checks a scenario and its faults before any run |
 //! | `reference` | repeats a run that never recovered, without its faults |
 //! | `reference_cache` | keeps the reference runs of an application |
+//! | `source_lines/` | finds the user's lines that have made some calls |
 //! | `controller/` | builds the cluster, watches its nodes, and writes the result |
 //! | `phases/` | the course of a run, from the start of the nodes to the final reads |
 //! | `faults/` | injects and heals faults |
@@ -27,6 +28,7 @@
 //! | `node/`, `client/` | the controller's side of a node and of a client |
 //! | `network/` | the links between the hosts, and the switch |
 //! | `virtual_time/` | the simulator around the controller of a deterministic run |
+//! | `stacks/` | how each runtime is asked for its stacks, and what it answers |
 //! | `protocols/` | names the requests and replies on a connection |
 //! | `host/` | what nodes and clients have in common |
 //! | `sandbox/` | the namespaces, files and variables of a run |
@@ -49,6 +51,8 @@ mod reference;
 mod reference_cache;
 mod run;
 pub mod sandbox;
+mod source_lines;
+mod stacks;
 mod threads;
 mod tokens;
 mod validity;
@@ -59,6 +63,7 @@ use crate::images;
 use aftermath_core::cluster::{ClusterSpec, Control};
 use aftermath_core::hosts::{Capabilities, Hosts, Request, Response, RunError};
 use aftermath_core::image::UsedImage;
+use aftermath_core::source_lines::{SourceLine, WantedCall};
 use aftermath_core::stopped::StopOutcome;
 use aftermath_core::workload::{Recorded, WorkloadPlan};
 use machine::MissingFiles;
@@ -165,6 +170,15 @@ impl Hosts for Cluster {
             plan,
             at_ns,
         )?)
+    }
+
+    fn source_lines(&self, plan: &WorkloadPlan, calls: &[WantedCall]) -> Vec<Vec<SourceLine>> {
+        match self.unpacked() {
+            Ok(spec) if spec.deterministic => {
+                source_lines::find(&spec.for_plan(plan.application.as_ref()), plan, calls)
+            }
+            _ => vec![Vec::new(); calls.len()],
+        }
     }
 
     fn images(&self) -> Vec<UsedImage> {

@@ -47,6 +47,22 @@ pub fn mask_file(secrets: &Secrets, bytes: &[u8]) -> Vec<u8> {
     if masked == text { bytes.to_vec() } else { masked.into_bytes() }
 }
 
+/// Masks a line of source code. It may have secrets that the scenario lacks, as in `api_key="…"`.
+pub fn mask_code(secrets: &Secrets, code: &str) -> String {
+    const QUOTES: [char; 3] = ['"', '\'', '`'];
+    let mut masked = String::new();
+    let mut name = "";
+    for (index, piece) in code.split_inclusive(QUOTES).enumerate() {
+        let text = piece.trim_end_matches(QUOTES);
+        let is_secret = index % 2 == 1 && Secrets::is_secret(name, text);
+        masked += if is_secret { "***" } else { text };
+        masked += &piece[text.len()..];
+        let mut words = text.split(|it: char| !it.is_alphanumeric() && !"_-".contains(it));
+        name = words.rfind(|word| !word.is_empty()).unwrap_or(name);
+    }
+    secrets.mask(&masked)
+}
+
 /// Masks each string in a value.
 fn mask_texts<T: Serialize + DeserializeOwned>(secrets: &Secrets, value: &mut T) {
     let mut json = serde_json::to_value(&*value).expect("a record is plain data");
@@ -64,4 +80,11 @@ fn mask_json(secrets: &Secrets, json: &mut Value) {
         Value::Object(fields) => fields.values_mut().for_each(|field| mask_json(secrets, field)),
         Value::Null | Value::Bool(_) | Value::Number(_) => {}
     }
+}
+
+#[test]
+fn a_secret_in_a_line_of_code_is_masked_by_its_name() {
+    let code = r#"post("/pay", api_key="sk_live_4eC39", json={'password': 'tulips-77'})"#;
+    let masked = r#"post("/pay", api_key="***", json={'password': '***'})"#;
+    assert_eq!(mask_code(&Secrets::default(), code), masked);
 }

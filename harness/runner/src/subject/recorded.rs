@@ -5,7 +5,7 @@
 use super::application::ApplicationKind;
 use super::cause;
 use super::kind::RecordedKind;
-use super::masking::mask_record;
+use super::masking::{mask_code, mask_record};
 use super::preflight::{located, require_faults};
 use super::workload::WorkloadKind;
 use super::{Cleared, JudgedRun, Size, Subject};
@@ -17,6 +17,7 @@ use aftermath_core::computing::Charging;
 use aftermath_core::hosts::{Capabilities, Request, RunError};
 use aftermath_core::seed::Seed;
 use aftermath_core::sorting::sort_by_key;
+use aftermath_core::source_lines::{SourceLine, WantedCall};
 use aftermath_core::stopped::StopOutcome;
 use aftermath_core::workload::{Recorded, WorkloadPlan};
 use aftermath_record::record::Record;
@@ -206,6 +207,17 @@ impl<'a> RecordedSubject<'a> {
     pub fn stop_at(&self, id: RunId, at_ns: Nanos) -> Result<StopOutcome, RunError> {
         let plan = self.kind().informed(self.plan(id));
         self.case.config.service.hosts.stop_at(&plan, at_ns)
+    }
+
+    /// The user's lines that make these calls in a run of a deterministic cluster.
+    pub fn source_lines(&self, id: RunId, calls: &[WantedCall]) -> Vec<Vec<SourceLine>> {
+        let plan = self.kind().informed(self.plan(id));
+        let mut stacks = self.case.config.service.hosts.source_lines(&plan, calls);
+        let secrets = self.secrets();
+        for line in stacks.iter_mut().flatten() {
+            line.code = mask_code(&secrets, &line.code);
+        }
+        stacks
     }
 
     /// The record and the size of a run, without its history.

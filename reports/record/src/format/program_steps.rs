@@ -32,6 +32,9 @@ pub struct ProgramSteps {
     /// depend on its reads: "in POST /orders, after COMMIT of INSERT orders".
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub places: Vec<String>,
+    /// For the run that stands for a finding, the user's code around its first fault.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub source: Vec<CallSource>,
     /// The finding of the sweep's baseline that has this fault at this place.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub known: Option<KnownAs>,
@@ -62,6 +65,27 @@ impl ProgramSteps {
     pub fn is_empty(&self) -> bool {
         *self == ProgramSteps::default()
     }
+}
+
+/// The user's code that has made a call next to a fault.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct CallSource {
+    /// Whether the fault came `at`, `after` or `before` the call.
+    pub relation: String,
+    /// The user's frames on the stack, the innermost first.
+    pub lines: Vec<SourceLine>,
+}
+
+/// One line of the user's code.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
+pub struct SourceLine {
+    /// Its file, relative to the folder of the scenario. If the project lacks that file, this is its
+    /// path in the image or in its Go module.
+    pub file: String,
+    /// Its number, from 1.
+    pub line: u32,
+    /// Its text without the indentation; empty if that is not known.
+    pub code: String,
 }
 
 /// A finding of a baseline, as a run has met it.

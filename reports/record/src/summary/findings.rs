@@ -18,6 +18,7 @@
 use super::step_table::{StepOutcome, StepRow, StepTable, column_rank, columns};
 use super::symptom::Symptom;
 use crate::format::history::kind;
+use crate::format::program_steps::CallSource;
 use crate::format::record::Status;
 use crate::words::step_run::{Effect, OVERLAP, open_reason};
 use aftermath_units::sorting::sort_by_key;
@@ -55,6 +56,11 @@ impl Finding<'_> {
         let tag = Symptom::of(&self.example.record).map(|symptom| symptom.tag());
         let words = texts.chain(&tag).flat_map(|text| text.split(|c: char| !c.is_alphanumeric()));
         Vec::from_iter(words.filter(|word| !word.is_empty())).join("-")
+    }
+
+    /// The user's code around the fault of its example.
+    pub fn source(&self) -> &[CallSource] {
+        self.example.record.history.as_ref().map_or(&[], |history| &history.steps.source)
     }
 
     /// What each of its runs has shown.

@@ -11,6 +11,7 @@ use aftermath_record::summary::row::Row;
 use aftermath_record::summary::step_table::StepTable;
 use aftermath_record::words::step_run::open_reason;
 use aftermath_record::words::{plural, shown_case};
+use unicode_width::UnicodeWidthStr;
 
 /// The findings of a case that are printed.
 const FINDINGS_MAX: usize = 20;
@@ -116,6 +117,9 @@ fn finding(index: usize, finding: &Finding, detail: Detail, screen: Screen) -> S
     let line = format!("  {}\n", paint(&clean(&sentence.text), sentence.style, colour));
     let mut text = format!("\n{}", screen.fit(&line).replace('\u{a0}', " "));
     text.extend(open_reason(&outcome.record).map(|reason| lines(&reason, 4, "", colour)));
+    for line in words::source_lines(finding.source()) {
+        text += &format!("    {}\n", with_cut_code(&clean(&line), screen.width.saturating_sub(4)));
+    }
     let mut standing = words::standing(finding);
     if detail == Detail::Brief {
         standing += &format!(", seen in {}", plural(finding.runs(), "run"));
@@ -135,4 +139,15 @@ fn finding(index: usize, finding: &Finding, detail: Detail, screen: Screen) -> S
     }
     // The command stays in one line however long it is, so that it can be pasted.
     text + &format!("    {}\n", clean(&outcome.record.replay))
+}
+
+/// Cuts a source line to a width. Its first two words, which end with its file and number, stay whole.
+fn with_cut_code(line: &str, width: usize) -> String {
+    let mut kept = line.to_owned();
+    if line.width() > width {
+        while kept.width() >= width && kept.split_whitespace().count() > 2 {
+            kept.pop();
+        }
+    }
+    if kept.len() < line.len() { kept + "…" } else { kept }
 }

@@ -5,6 +5,7 @@
 //! `programs` sweeps all its cases together. None of them chooses a fault: that is done in
 //! `aftermath_runner::sweep` and `aftermath_streams::sweep`.
 
+mod annotations;
 mod baseline;
 mod collector;
 mod messages;

@@ -2,7 +2,7 @@
 
 use super::collector::RunCollector;
 use super::watch::SweepWatch;
-use super::{Request, baseline, down_ns, messages};
+use super::{Request, annotations, baseline, down_ns, messages};
 use crate::cli::args::SweepArgs;
 use crate::cli::exit::Exit;
 use crate::cli::folder::Folder;
@@ -58,6 +58,8 @@ pub fn sweep(request: &Request) -> Result<Exit, UsageError> {
         RunCollector { request, sweep: &sweep, watch: &watch, known, collected: Mutex::default() };
     let cut_in = sweep.run(&mut cases, jobs(args.jobs), &collector);
     let mut collected = collector.collected.into_inner().expect("no run panicked");
+    watch.begin("finding the source lines", None);
+    sweep.add_source_lines(&cases, &mut collected.records);
     drop(watch);
 
     let done = collected.records.len().saturating_sub(cases.len());
@@ -79,6 +81,7 @@ pub fn sweep(request: &Request) -> Result<Exit, UsageError> {
     }
     let mut output = Output::in_format(args.format);
     let report = write_result(args, &records, &mut output)?;
+    annotations::print(&report, scenario.path.as_ref());
     output.tell(&blessed?);
     collected.error.map_or(Ok(()), Err)?;
     check_real_runs(sweep.folders())?;

@@ -4,11 +4,11 @@ use super::mounts::{bind, make_read_only, mount_overlay};
 use super::{layout, prepared};
 use crate::images::store;
 use aftermath_core::cluster::ClusterSpec;
-use aftermath_core::image::VolumeSource;
+use aftermath_core::image::{Volume, VolumeSource};
 use std::fs::{self, File};
 use std::io;
 use std::os::unix::fs::symlink;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 /// The folder of a run that has a link to each image. So the path of the cache is in no request, and
 /// cannot change a deterministic run.
@@ -88,4 +88,11 @@ fn copy(source: &str, original: &Path) -> io::Result<()> {
     }
     fs::create_dir(copy)?;
     mount_overlay(original, layout::outside(&layout::layer(&name)).as_ref(), copy)
+}
+
+/// The file of the machine that a path in an image stands for, if it lies in a bind mount.
+pub fn source_of(path: &Path, volumes: &[Volume]) -> Option<PathBuf> {
+    let volume = volumes.iter().rfind(|volume| path.starts_with(&volume.target))?;
+    let VolumeSource::Bind(source) = &volume.source else { return None };
+    Some(Path::new(source).iter().chain(path.strip_prefix(&volume.target).ok()?).collect())
 }

@@ -120,6 +120,19 @@ pub(super) fn respond(
     response.map_err(|error| Error::Harness(format!("cannot read the result of the run: {error}")))
 }
 
+/// Makes a run that has one more file in its folder, and returns the guard of that folder.
+pub(super) fn run_with_file(
+    spec: &ClusterSpec,
+    plan: &WorkloadPlan,
+    (name, contents): (&str, &[u8]),
+) -> Option<Guard> {
+    let request = Request::Run(Box::new(spec.clone()), Box::new(plan.clone()), Purpose::Workload);
+    let mut guard = prepare_folder(&request).ok()?;
+    std::fs::write(guard.folder().join(name), contents).ok()?;
+    start(&mut guard).ok()?.wait_unless(oversight::are_runs_abandoned).ok()?;
+    Some(guard)
+}
+
 fn is_disk_full() -> bool {
     let Ok(disk) = nix::sys::statvfs::statvfs(&std::env::temp_dir()) else { return false };
     let is_root = nix::unistd::geteuid().is_root();

@@ -1,5 +1,6 @@
 //! Writes down what a run uses of this machine: its variables, and the files that its programs name.
 
+use crate::cluster::sandbox::images::source_of;
 use crate::cluster::sandbox::{environment, layout, listing};
 use aftermath_core::cluster::ClusterSpec;
 use aftermath_core::dependencies::FileListing;
@@ -133,12 +134,4 @@ impl Footprint {
         let path = folder.join(FILE_USES_FILE);
         File::options().create(true).append(true).open(path)?.write_all(&lines)
     }
-}
-
-/// The file of the machine that a path in an image stands for, if it lies in a bind mount. The digest
-/// of the image covers all others.
-fn source_of(path: &Path, volumes: &[Volume]) -> Option<PathBuf> {
-    let volume = volumes.iter().rfind(|volume| path.starts_with(&volume.target))?;
-    let VolumeSource::Bind(source) = &volume.source else { return None };
-    Some(Path::new(source).iter().chain(path.strip_prefix(&volume.target).ok()?).collect())
 }

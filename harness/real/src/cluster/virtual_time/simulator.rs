@@ -6,6 +6,7 @@ pub use aftermath_lockstep::{join, refused_calls};
 
 use super::delays::Delays;
 use super::footprint::Footprint;
+use super::inspection::Inspection;
 use super::orders::{Order, watches_points};
 use super::points::Watch;
 use super::usage;
@@ -20,7 +21,8 @@ use aftermath_core::finding::Access;
 use aftermath_core::workload::WorkloadPlan;
 use aftermath_interpose::trace::{Begun, Cut, SyncCall};
 use aftermath_lockstep::{
-    Answer, Delay, Ending, Event, Host, HostProcess, Network, Reaction, StallOrder, Supervisor,
+    Answer, Delay, Ending, Event, Host, HostProcess, Inspector, Network, Reaction, StallOrder,
+    Supervisor,
 };
 use std::cell::RefCell;
 use std::io::{self, ErrorKind};
@@ -57,7 +59,10 @@ pub fn run(
     let delays = Delays::new(spec, plan, &hosts);
     let footprint = Footprint::of(spec).map(|footprint| Rc::new(RefCell::new(footprint)));
     let watch = Rc::new(RefCell::new(Watch::new(spec, plan, &hosts, footprint.is_some())));
+    let inspection = Inspection::requested(&hosts, nodes.len());
+    let is_inspected = inspection.is_some();
     let faults = Faults {
+        inspection,
         footprint: footprint.clone(),
         watch: Rc::clone(&watch),
         watches_points: watches_points(spec, plan)
@@ -73,6 +78,9 @@ pub fn run(
     };
     let metering = usage::metering(spec, plan);
     let ending = aftermath_lockstep::run(controller, hosts, plan.seed, Box::new(faults), metering);
+    if is_inspected {
+        return ending.map(drop);
+    }
     let Ending { hash, calls, refusal, notes, has_succeeded, usage } = ending.unwrap_or_else(|error| {
         let why = format!(
             "aftermath cannot trace its own children ({error}); `aftermath list machine` says what \
@@ -99,6 +107,7 @@ pub fn run(
 }
 
 struct Faults {
+    inspection: Option<Inspection>,
     start_offset_ns: i64,
     footprint: Option<Rc<RefCell<Footprint>>>,
     watch: Rc<RefCell<Watch>>,
@@ -193,9 +202,14 @@ impl Supervisor for Faults {
             Order::StartLoad(elapsed_ns) => {
                 let origin_ns = now_ns - elapsed_ns as i64;
                 watch.start_load(origin_ns);
+                if let Some(inspection) = &mut self.inspection {
+                    inspection.start_load(origin_ns);
+                }
                 self.stop_ns = self.stop_after_ns.map(|ns| origin_ns + ns as i64);
             }
             Order::EndLoad(faults) if faults < watch.triggers.started() => {}
+            // Holding calls back may take the later ones beyond the load.
+            Order::EndLoad(_) if self.inspection.is_some() => return Ok(Answer::AwaitHalt),
             Order::EndLoad(_) => {
                 watch.end_load();
                 return Ok(Answer::Number(1));
@@ -227,6 +241,10 @@ impl Supervisor for Faults {
 
     fn start_offset_ns(&self) -> i64 {
         self.start_offset_ns
+    }
+
+    fn inspector(&mut self) -> Option<&mut dyn Inspector> {
+        Some(self.inspection.as_mut()?)
     }
 
     fn stop_ns(&self) -> Option<i64> {
@@ -263,7 +281,17 @@ impl Supervisor for Faults {
         }
         let mut watch = self.watch.borrow_mut();
         let sent = self.delays.message_of(host, &event);
+        if let Some(inspection) = &mut self.inspection {
+            inspection.pass_event(host, now_ns, &event);
+        }
         let reaction = watch.pass(host, now_ns, event);
+        if let Some(inspection) = &mut self.inspection {
+            // A point that comes again is no longer wanted.
+            let points = watch.points();
+            for point in points.list.last().into_iter().chain(points.locks.last()) {
+                inspection.pass_point(point, &points.list);
+            }
+        }
         self.delays.pass_point(host, now_ns, sent, &watch.triggers.take_started_on_call());
         reaction
     }

@@ -20,6 +20,7 @@ use aftermath_core::faults::{self, FaultSettings, Keeps, Rival};
 use aftermath_core::oversight;
 use aftermath_core::points::Action;
 use aftermath_core::seed::Seed;
+use aftermath_core::source_lines::{SourceLine, WantedCall};
 use aftermath_core::workload::Recorded;
 use aftermath_judge::history::shown_points;
 use aftermath_judge::plan::settled_service;
@@ -296,6 +297,15 @@ impl<'a> CaseSweep<'a> {
             RecoveryRun::new(plan, it, &first.point).trials(scope, second_kinds)
         });
         tried.seconds = trials.into_iter().map(|trial| SweptFault { after_ns, ..trial }).collect();
+    }
+
+    /// The user's lines that make these calls in the run without faults that has this load.
+    pub fn source_lines(&self, timing: LoadTiming, calls: &[WantedCall]) -> Vec<Vec<SourceLine>> {
+        self.subject(&self.case_timed(timing)).source_lines(self.id(0), calls)
+    }
+
+    pub fn is_server(&self, node: &str) -> bool {
+        self.spec.server_at(node).is_some()
     }
 
     /// A scenario that repeats the run with these faults, for a file in `directory`.

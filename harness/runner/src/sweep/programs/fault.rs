@@ -4,6 +4,7 @@ use super::impact::CallImpact;
 use aftermath_application::targets::late::LoadTiming;
 use aftermath_core::faults::Keeps;
 use aftermath_core::points::{Point, without_operation};
+use aftermath_core::source_lines::WantedCall;
 use aftermath_record::program_steps::TriedStep;
 use aftermath_systems::protocol::Nanos;
 use serde::{Deserialize, Serialize};
@@ -109,6 +110,8 @@ pub struct SweptFault {
     pub after: Option<String>,
     /// What the node does next if the fault does not come.
     pub before: Option<String>,
+    /// The call that it comes at or after, and the one that it comes before, as far as it has those.
+    pub calls: [Option<WantedCall>; 2],
     /// Its place among the trials of its step and kind, from 0.
     pub rank: usize,
     pub impact: CallImpact,

@@ -17,6 +17,7 @@
 //! | Which come first? | `order`, with `impact` |
 //! | How is the place of a fault named? | `place` |
 //! | How is one run made? | `case` |
+//! | Which runs get source lines? | `source` |
 //! | When is a run of an earlier command reused? | `journal` |
 //!
 //! What only an application has comes from [`aftermath_application::targets`]: the inputs that can
@@ -35,6 +36,7 @@ mod recovery;
 mod settings;
 mod share;
 mod silent;
+mod source;
 mod survey;
 #[cfg(test)]
 mod tests;
@@ -285,6 +287,25 @@ impl<'a> ProgramSweep<'a> {
             self.report_plans(cases, observer);
         }
         cut_in
+    }
+
+    /// Adds source lines to the records that stand for findings, which takes further runs. The records
+    /// are listed by the index of their case and their stratum.
+    pub fn add_source_lines(
+        &self,
+        cases: &[SurveyedCase],
+        records: &mut BTreeMap<(usize, u32), Record>,
+    ) {
+        for (index, (sweep, case)) in self.cases.iter().zip(cases).enumerate() {
+            if is_interrupted() || case.is_stale() {
+                return;
+            }
+            let own = records.range((index, 0)..(index + 1, 0)).map(|(_, record)| record.clone());
+            for record in source::annotated(sweep, &case.survey.plan, &Vec::from_iter(own)) {
+                self.folders.rewrite_record(&record);
+                records.insert((index, record.run.stratum.unwrap_or(0)), record);
+            }
+        }
     }
 
     /// The name of a file of the programs that has been edited since a run used it.

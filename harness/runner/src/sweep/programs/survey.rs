@@ -2,12 +2,13 @@
 
 use super::choice::Circumstances;
 use super::fault::{FaultForm, SweepScope, SweptFault, SweptFaultKind};
-use super::impact::{CallImpact, READS, is_lock};
+use super::impact::{CallImpact, READS, host_of, is_lock};
 use super::place::place_of;
 use aftermath_application::targets::inputs::RelatedInputs;
 use aftermath_application::targets::late::LoadTiming;
 use aftermath_core::faults::Keeps;
 use aftermath_core::points::{Action, DISCONNECT, FileChange, Message, Point, Points, Side};
+use aftermath_core::source_lines::WantedCall;
 use aftermath_judge::steps::{Roles, Step, Steps};
 use aftermath_systems::protocol::{MILLISECOND, Nanos};
 use std::collections::{BTreeMap, BTreeSet};
@@ -222,6 +223,9 @@ impl<'a> PointSurvey<'a> {
             _ => true,
         };
         let run = self.observed.points;
+        let own_call =
+            if matches!(form, FaultForm::InWait(_)) { None } else { self.call_at(index) };
+        let calls = [own_call, if kind.interrupts() { next } else { None }];
         SweptFault {
             kind,
             place: place_of(run, self.steps, index, has_effect),
@@ -230,6 +234,7 @@ impl<'a> PointSurvey<'a> {
             step: step.name.clone(),
             after: run.commit_at(point).map(|_| run.phrase(point)),
             before: if kind.interrupts() { next.map(|next| run.phrase(next)) } else { None },
+            calls: calls.map(|call| Some(WantedCall::new(call?, &run.list))),
             rank,
             impact: self.impact(step, kind, index),
             is_at_reply: self.steps.step_of(index).is_none(),
@@ -238,6 +243,22 @@ impl<'a> PointSurvey<'a> {
             timing: LoadTiming::default(),
             stands_for: Vec::new(),
         }
+    }
+
+    /// The point itself, or the request of a reply. Another receipt is no call of the user's code.
+    fn call_at(&self, index: usize) -> Option<&Point> {
+        let point = &self.steps.points[index];
+        let Action::Reply(message, _) = &point.action else {
+            return point.action.has_effect().then_some(point);
+        };
+        let is_of_request = |it: &&Point| {
+            (&it.node, host_of(it)) == (&point.node, host_of(point))
+                && matches!(&it.action, Action::Send(own) | Action::Reply(own, _) if own == message)
+        };
+        let mut earlier = self.steps.points[..index].iter().rev().filter(is_of_request);
+        // Of two such requests that are unanswered, it could be either.
+        let request = earlier.next().filter(|it| it.action.has_effect())?;
+        earlier.next().is_none_or(|it| !it.action.has_effect()).then_some(request)
     }
 
     /// How much is at stake for a kind of fault at a point.

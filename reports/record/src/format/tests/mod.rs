@@ -237,6 +237,14 @@ fn program_steps() -> ProgramSteps {
         trial: vec![TriedStep { role: text(), step: text(), fault: text() }],
         stands_for: vec![TriedStep { role: text(), step: text(), fault: text() }],
         places: vec![text()],
+        source: vec![crate::format::program_steps::CallSource {
+            relation: text(),
+            lines: vec![crate::format::program_steps::SourceLine {
+                file: text(),
+                line: 1,
+                code: text(),
+            }],
+        }],
         known: Some(crate::format::program_steps::KnownAs {
             name: text(),
             reason: text(),

@@ -73,6 +73,10 @@ impl Registers {
         self.general.sp
     }
 
+    pub fn set_stack_pointer(&mut self, address: u64) {
+        self.general.sp = address;
+    }
+
     pub fn is_64_bit_program(&self) -> bool {
         self.is_64_bit
     }

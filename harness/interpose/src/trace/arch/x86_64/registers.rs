@@ -67,6 +67,10 @@ impl Registers {
         self.0.rsp
     }
 
+    pub fn set_stack_pointer(&mut self, address: u64) {
+        self.0.rsp = address;
+    }
+
     pub fn is_64_bit_program(&self) -> bool {
         self.0.cs == LONG_MODE
     }

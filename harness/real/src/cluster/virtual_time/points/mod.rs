@@ -172,6 +172,10 @@ impl Watch {
         }
     }
 
+    pub fn points(&self) -> &Points {
+        &self.points
+    }
+
     pub fn is_in_load(&self) -> bool {
         matches!(self.phase, Phase::Load { .. })
     }
