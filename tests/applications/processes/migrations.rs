@@ -56,6 +56,14 @@ mod wide {
 
     #[test]
     #[ignore = "wide"]
+    fn no_run_draws_the_random_bytes_of_a_task_again() {
+        let random = |bytes| format!("python3 -c 'import os; print(os.urandom({bytes}).hex())'");
+        let is_new = format!("! grep -q $({}) $RUN/drawn", random(8));
+        assert_eq!(runs_of_task(&format!("{} >$RUN/drawn", random(200_000)), &is_new), 1);
+    }
+
+    #[test]
+    #[ignore = "wide"]
     fn a_task_whose_result_no_copy_keeps_runs_every_time() {
         for (script, condition) in [
             ("mkfifo $RUN/pipe", "test -p $RUN/pipe"),

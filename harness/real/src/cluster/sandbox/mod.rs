@@ -60,6 +60,9 @@ const LOG: &str = "sandbox.txt";
 /// The soft limit on open files, if the hard limit allows it.
 const OPEN_FILES: u64 = 65_536;
 
+/// A run with the seed of the first start would draw the random ids that its tasks have stored.
+const SNAPSHOT_SEED: u64 = u64::from_be_bytes(*b"snapshot");
+
 /// Starts the errors of a sandbox that the machine does not allow.
 const CANNOT: &str = "cannot ";
 
@@ -255,7 +258,7 @@ fn prepare(
     purpose: Purpose,
 ) -> io::Result<(Guard, Recorded)> {
     let plan = WorkloadPlan {
-        seed: 0,
+        seed: if matches!(purpose, Purpose::Snapshot { .. }) { SNAPSHOT_SEED } else { 0 },
         faults: Vec::new(),
         follows_steps: false,
         observes_points: false,
