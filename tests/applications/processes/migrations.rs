@@ -64,6 +64,17 @@ mod wide {
 
     #[test]
     #[ignore = "wide"]
+    fn a_task_that_has_failed_runs_once_after_its_repair() {
+        let project = shop_with_task(". $HERE/task.sh", "true");
+        project.folder.write("task.sh", "exit 1");
+        exit_of_sweep_is(&project, 2);
+        project.folder.write("task.sh", NOTE);
+        exit_of_sweep_is(&project, 0);
+        assert_eq!(text_of(&project.folder.at("runs.txt")), "ran\n");
+    }
+
+    #[test]
+    #[ignore = "wide"]
     fn a_task_whose_result_no_copy_keeps_runs_every_time() {
         for (script, condition) in [
             ("mkfifo $RUN/pipe", "test -p $RUN/pipe"),

@@ -38,7 +38,7 @@ use crate::os::process::Process;
 use crate::os::spawn::subprocess;
 use crate::os::user;
 use aftermath_core::cluster::{Blindness, ClusterSpec, Control};
-use aftermath_core::dependencies::of_command;
+use aftermath_core::dependencies::{FileListing, of_command};
 use aftermath_core::hosts::RunError;
 use aftermath_core::oversight;
 use aftermath_core::workload::{Recorded, WorkloadPlan};
@@ -172,16 +172,22 @@ fn prepare_folder(request: &Request) -> Result<Guard> {
 
 /// Makes the first start with the programs or, if a snapshot cannot keep their results, without.
 fn make_snapshot(maker: &ClusterSpec, plan: &WorkloadPlan) -> io::Result<Guard> {
-    let make = |has_programs| prepare(maker, plan, Purpose::Snapshot { has_programs });
+    let first = launch_maker(maker, plan, Purpose::Snapshot { has_programs: true });
+    let files = first.as_ref().ok().and_then(|made| listing::read(made.folder()));
     // A task that resets a file of the machine must do so before every run.
-    let changes_machine = |made: &Guard| {
-        snapshot::has_installed_role(maker)
-            && listing::read(made.folder()).is_none_or(|files| files.changes_machine())
-    };
-    match make(true) {
-        Ok((made, _)) if !changes_machine(&made) => Ok(made),
-        _ => Ok(make(false)?.0),
+    let must_repeat = snapshot::has_installed_role(maker)
+        && files.as_ref().is_none_or(FileListing::changes_machine);
+    if let Ok(made) = first
+        && !must_repeat
+        && result_of_maker(&made).is_ok()
+    {
+        return Ok(made);
     }
+    let made = launch_maker(maker, plan, Purpose::Snapshot { has_programs: false })?;
+    result_of_maker(&made)?;
+    // After an edit of a task that has failed, the next command must try it again.
+    listing::extend(made.folder(), files)?;
+    Ok(made)
 }
 
 /// Starts the sandbox in a prepared folder.
@@ -246,17 +252,14 @@ fn provide_data(spec: &ClusterSpec, plan: &WorkloadPlan, folder: &Path) -> Resul
 
 /// Runs the cluster that makes prepared data, and copies the folder of its node to `target`.
 fn make_data(maker: &ClusterSpec, plan: &WorkloadPlan, target: &Path) -> io::Result<()> {
-    let (guard, recorded) = prepare(maker, plan, Purpose::PrepareData)?;
+    let guard = launch_maker(maker, plan, Purpose::PrepareData)?;
+    let recorded = result_of_maker(&guard)?;
     prepared::copy_folder(&guard.folder().join(layout::outside(&recorded.nodes[0])), target)
 }
 
 /// Makes a run whose files later runs start with. The seed is fixed, so that the files are the same
 /// whichever run has needed them first.
-fn prepare(
-    maker: &ClusterSpec,
-    plan: &WorkloadPlan,
-    purpose: Purpose,
-) -> io::Result<(Guard, Recorded)> {
+fn launch_maker(maker: &ClusterSpec, plan: &WorkloadPlan, purpose: Purpose) -> io::Result<Guard> {
     let plan = WorkloadPlan {
         seed: if matches!(purpose, Purpose::Snapshot { .. }) { SNAPSHOT_SEED } else { 0 },
         faults: Vec::new(),
@@ -269,10 +272,14 @@ fn prepare(
     let request = Request::Run(Box::new(maker.clone()), Box::new(plan), purpose);
     let guard = launch(&request).map_err(io::Error::other)?;
     dependencies::add_files(guard.folder());
+    Ok(guard)
+}
+
+fn result_of_maker(guard: &Guard) -> io::Result<Recorded> {
     let recorded = exchange::read_response(guard.folder())?.recorded;
     match recorded.impossible {
         Some(why) => Err(io::Error::other(why)),
-        None => Ok((guard, recorded)),
+        None => Ok(recorded),
     }
 }
 
