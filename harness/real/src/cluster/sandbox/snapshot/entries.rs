@@ -17,6 +17,7 @@ use aftermath_core::cluster::ClusterSpec;
 use aftermath_core::dependencies::{Dependencies, of_command, stamp};
 use aftermath_core::finding::FileUse;
 use aftermath_core::hash::TraceHash;
+use std::cell::LazyCell;
 use std::collections::BTreeMap;
 use std::hash::{Hash, Hasher};
 use std::os::unix::fs::MetadataExt;
@@ -55,11 +56,26 @@ fn choose(
     key: u64,
     make: impl FnOnce() -> io::Result<Guard>,
 ) -> io::Result<PathBuf> {
-    let mut entries = (0..).map(|nth| shelf.join(format!("{:016x}", key.wrapping_add(nth))));
-    let entry = entries.find(|it| !it.is_dir() || !has_installed_role(spec) || adopt_stamps(it));
-    let entry = entry.expect("the names have no end");
-    cache::ensure(&entry, &Mutex::new(()), |draft| fill(spec, make()?.folder(), draft))?;
-    Ok(entry)
+    let made = LazyCell::new(make);
+    let mut name = key;
+    loop {
+        let entry = shelf.join(format!("{name:016x}"));
+        let mut own_inode = None;
+        if !entry.is_dir() {
+            cache::ensure(&entry, &Mutex::new(()), |draft| {
+                let made = made.as_ref().map_err(|error| io::Error::other(error.to_string()))?;
+                fill(spec, made.folder(), draft)?;
+                own_inode = Some(fs::metadata(draft)?.ino());
+                Ok(())
+            })?;
+        }
+        // Another command may have made this entry meanwhile, from files that were edited since.
+        let is_own = own_inode == Some(fs::metadata(&entry)?.ino());
+        if is_own || !has_installed_role(spec) || adopt_stamps(&entry) {
+            return Ok(entry);
+        }
+        name = name.wrapping_add(1);
+    }
 }
 
 /// Whether the files of an entry are unchanged. If so, this command depends on them too.
