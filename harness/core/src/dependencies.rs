@@ -31,14 +31,38 @@ pub struct FileListing {
     written: BTreeSet<PathBuf>,
     /// Whether they have done more to those than to append.
     has_overwritten: bool,
+    /// The files whose mode or owner they have set.
+    with_new_mode: BTreeSet<PathBuf>,
+}
+
+/// What a call tries to do to a file of the machine.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum MachineChange {
+    /// It appends to the file, or sets its dates.
+    Append,
+    /// It creates, writes, replaces or removes the file.
+    Overwrite,
+    /// It renames the file or the folder.
+    MoveAway,
+    /// It sets the mode or the owner.
+    Mode,
 }
 
 impl FileListing {
-    pub fn add_change(&mut self, path: &Path, is_append: bool) {
-        if !is_bytecode(path) {
-            self.written.insert(path.to_string_lossy().into_owned().into());
-            self.has_overwritten |= !is_append;
+    pub fn add_change(&mut self, path: &Path, change: MachineChange) {
+        if is_bytecode(path) {
+            return;
         }
+        let name = PathBuf::from(path.to_string_lossy().into_owned());
+        // `mv report.txt app` first tries to replace the folder, which changes nothing below it.
+        let is_folder = path.symlink_metadata().is_ok_and(|it| it.is_dir());
+        if change == MachineChange::Mode {
+            self.with_new_mode.insert(name);
+        } else if !is_folder || change == MachineChange::MoveAway {
+            self.written.insert(name);
+        }
+        self.has_overwritten |=
+            matches!(change, MachineChange::Overwrite | MachineChange::MoveAway);
     }
 
     /// Whether they have changed a file of the machine other than a log, which is only appended to.
@@ -61,6 +85,8 @@ pub struct Dependencies {
     unsteady: BTreeSet<FileUse>,
     /// The files that the programs themselves change.
     written: BTreeSet<PathBuf>,
+    /// The files whose mode or owner they set, each with the start of the first run that did.
+    with_new_mode: BTreeMap<PathBuf, Metadata>,
 }
 
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -88,7 +114,15 @@ impl Dependencies {
         let read = BTreeSet::from_iter(read.map(|used| &used.path));
         let resolved = |path: &Path| path.canonicalize().unwrap_or_else(|_| path.to_path_buf());
         let own = BTreeSet::from_iter(self.written.iter().map(|path| resolved(path)));
-        let is_own = |path: &Path| resolved(path).ancestors().any(|it| own.contains(it));
+        let has_only_new_mode = |path: &Path| {
+            let mut starts =
+                self.with_new_mode.iter().filter(|it| resolved(it.0) == resolved(path));
+            let modified = path.metadata().and_then(|file| file.modified()).ok();
+            starts.any(|(_, start)| modified.is_some() && modified <= start.modified().ok())
+        };
+        let is_own = |path: &Path| {
+            resolved(path).ancestors().any(|it| own.contains(it)) || has_only_new_mode(path)
+        };
         let changed = self.files.iter().filter(|(used, earlier)| stamp(used) != **earlier);
         let mut changed = changed.map(|(used, _)| used).chain(&self.unsteady).map(|it| &it.path);
         // A new name in a folder is mostly a log or a file of an editor.
@@ -102,6 +136,9 @@ impl Dependencies {
             self.doubt.get_or_insert(DependencyDoubt::Unlisted);
         }
         self.written.extend(listing.written);
+        for path in listing.with_new_mode {
+            self.with_new_mode.entry(path).or_insert_with(|| start.clone());
+        }
         for mut used in listing.uses {
             // A path with a final slash equals the one without, and must get the same stamp.
             used.path = used.path.components().collect();

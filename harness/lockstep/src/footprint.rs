@@ -10,6 +10,7 @@ use crate::points::path_at;
 use crate::side_effects::WITH_SIDE_EFFECTS;
 use crate::thread::Origin;
 use crate::world::World;
+use aftermath_core::dependencies::MachineChange;
 use aftermath_core::finding::Access;
 use aftermath_interpose::trace::arch::calls::*;
 use aftermath_interpose::trace::step::{Filter, Tracee};
@@ -85,9 +86,19 @@ impl World {
         {
             self.supervisor.link_to(call.host, target);
         }
-        let is_append = open_flags(call).is_some_and(|flags| flags & O_APPEND != 0);
-        for path in changed_paths(call).into_iter().flatten() {
-            self.supervisor.change_file(call.host, path, is_append);
+        for (path, change) in changes(call) {
+            if let Some(path) = path {
+                self.supervisor.change_file(call.host, path, change);
+            }
+        }
+        // It matters whether a folder that a task has made is still there.
+        let new_folder = match call.number {
+            SYS_mkdir => path_at(call, AT_FDCWD, 0),
+            SYS_mkdirat => path_at(call, call.int(0), 1),
+            _ => None,
+        };
+        if let Some(path) = new_folder {
+            self.supervisor.use_file(call.host, path, Access::Looked);
         }
         if takes_path(call.number)
             && !is_fstat(call)
@@ -137,21 +148,28 @@ fn open_flags(call: &Call) -> Option<c_int> {
     }
 }
 
-/// The files that a call tries to create, remove or open for writing.
-fn changed_paths(call: &Call) -> [Option<PathBuf>; 2] {
+/// The files that a call tries to change, as far as their paths can be read.
+fn changes(call: &Call) -> Vec<(Option<PathBuf>, MachineChange)> {
+    use MachineChange::{Append, Mode, MoveAway, Overwrite};
     let by_name = |index| path_at(call, AT_FDCWD, index);
     let in_folder = |index| path_at(call, call.int(index - 1), index);
-    let writes = open_flags(call).is_some_and(|flags| flags & (O_ACCMODE | O_CREAT) != 0);
+    let flags = open_flags(call).unwrap_or(0);
+    let writes = flags & (O_ACCMODE | O_CREAT) != 0;
     match call.number {
-        _ if writes => [first_path(call), None],
-        SYS_creat | SYS_truncate | SYS_unlink => [by_name(0), None],
-        SYS_unlinkat => [in_folder(1), None],
-        SYS_link | SYS_symlink => [by_name(1), None],
-        SYS_linkat => [in_folder(3), None],
-        SYS_symlinkat => [in_folder(2), None],
-        SYS_rename => [by_name(0), by_name(1)],
-        SYS_renameat | SYS_renameat2 => [in_folder(1), in_folder(3)],
-        _ => [None, None],
+        _ if writes && flags & O_APPEND != 0 => vec![(first_path(call), Append)],
+        _ if writes => vec![(first_path(call), Overwrite)],
+        SYS_creat | SYS_truncate | SYS_unlink | SYS_rmdir => vec![(by_name(0), Overwrite)],
+        SYS_unlinkat => vec![(in_folder(1), Overwrite)],
+        SYS_link | SYS_symlink => vec![(by_name(1), Overwrite)],
+        SYS_linkat => vec![(in_folder(3), Overwrite)],
+        SYS_symlinkat => vec![(in_folder(2), Overwrite)],
+        SYS_rename => vec![(by_name(0), MoveAway), (by_name(1), Overwrite)],
+        SYS_renameat | SYS_renameat2 => vec![(in_folder(1), MoveAway), (in_folder(3), Overwrite)],
+        SYS_utime | SYS_utimes => vec![(by_name(0), Append)],
+        SYS_futimesat | SYS_utimensat => vec![(in_folder(1), Append)],
+        SYS_chmod | SYS_chown | SYS_lchown => vec![(by_name(0), Mode)],
+        SYS_fchmodat | SYS_fchmodat2 | SYS_fchownat => vec![(in_folder(1), Mode)],
+        _ => Vec::new(),
     }
 }
 

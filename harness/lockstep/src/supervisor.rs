@@ -4,6 +4,7 @@ use crate::delay::{Delay, StallOrder};
 use crate::inspector::Inspector;
 use crate::tap::Transfer;
 use aftermath_core::computing::Usage;
+use aftermath_core::dependencies::MachineChange;
 use aftermath_core::finding::Access;
 use aftermath_core::points::FileChange;
 use aftermath_interpose::trace::{Begun, Clock, Cut, SyncCall};
@@ -73,8 +74,8 @@ pub trait Supervisor {
     /// Takes an absolute path that a program or a script has named, as its host sees it.
     fn use_file(&mut self, host: Option<usize>, path: PathBuf, access: Access);
 
-    /// Takes such a path that is to be created, removed or written, or only appended to.
-    fn change_file(&mut self, host: Option<usize>, path: PathBuf, is_append: bool);
+    /// Takes such a path that is to be changed.
+    fn change_file(&mut self, host: Option<usize>, path: PathBuf, change: MachineChange);
 
     /// Takes the target of a symbolic link that a program or a script makes.
     fn link_to(&mut self, host: Option<usize>, target: PathBuf);

@@ -75,6 +75,16 @@ mod wide {
 
     #[test]
     #[ignore = "wide"]
+    fn a_task_runs_again_if_a_folder_that_it_has_made_is_gone() {
+        let project = shop_with_task("mkdir $HERE/uploads", "test -d $HERE/uploads");
+        for _ in 0..2 {
+            exit_of_sweep_is(&project, 0);
+            fs::remove_dir(project.folder.at("uploads")).unwrap();
+        }
+    }
+
+    #[test]
+    #[ignore = "wide"]
     fn a_task_whose_result_no_copy_keeps_runs_every_time() {
         for (script, condition) in [
             ("mkfifo $RUN/pipe", "test -p $RUN/pipe"),

@@ -91,6 +91,18 @@ mod wide {
 
     #[test]
     #[ignore = "wide"]
+    fn a_new_mode_and_a_file_that_is_moved_into_the_folder_are_no_edit_and_hide_none() {
+        let project = Project::impatient_shop();
+        let start = "chmod +x $HERE/shop.py; touch log; mv log $HERE; exec python3";
+        project.edit("shop.toml", "exec python3", start);
+        sweep(&project, &[]).exits(1);
+        let child = sweep_until(&project, "with a fault");
+        project.edit("shop.py", "IS_BUGGY =", "IS_BUGGY = False and");
+        assert_eq!(child.wait_with_output().unwrap().status.code(), Some(3));
+    }
+
+    #[test]
+    #[ignore = "wide"]
     fn files_behind_a_link_to_a_folder_are_unknown_so_no_verdict_is_reused() {
         let project = shop_with_recovery("os.symlink(os.environ['HERE'], 'app')");
         sweep(&project, &["--fail-fast"]).exits(1);

@@ -3,7 +3,7 @@
 use crate::cluster::sandbox::images::source_of;
 use crate::cluster::sandbox::{environment, layout, listing};
 use aftermath_core::cluster::ClusterSpec;
-use aftermath_core::dependencies::FileListing;
+use aftermath_core::dependencies::{FileListing, MachineChange};
 use aftermath_core::finding::{Access, FILE_USES_FILE, FileUse, SURROUNDINGS_FILE, Surroundings};
 use aftermath_core::image::{Volume, VolumeSource};
 use std::collections::BTreeSet;
@@ -81,11 +81,11 @@ impl Footprint {
     }
 
     /// Notes a file that a host changes. A node from an image changes only copies.
-    pub fn add_change(&mut self, host: Option<usize>, path: PathBuf, is_append: bool) {
+    pub fn add_change(&mut self, host: Option<usize>, path: PathBuf, change: MachineChange) {
         if self.volumes_of(host).is_none()
             && let Some(path) = self.on_machine(path)
         {
-            self.listing.add_change(&path, is_append);
+            self.listing.add_change(&path, change);
         }
     }
 

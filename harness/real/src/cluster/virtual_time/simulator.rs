@@ -16,6 +16,7 @@ use crate::cluster::sandbox::exchange::{self, Response};
 use crate::cluster::sandbox::layout;
 use crate::cluster::sandbox::stop::{self, ListedProcess};
 use aftermath_core::cluster::ClusterSpec;
+use aftermath_core::dependencies::MachineChange;
 use aftermath_core::faults::LinkEffect;
 use aftermath_core::finding::Access;
 use aftermath_core::workload::WorkloadPlan;
@@ -337,9 +338,9 @@ impl Supervisor for Faults {
         }
     }
 
-    fn change_file(&mut self, host: Option<usize>, path: PathBuf, is_append: bool) {
+    fn change_file(&mut self, host: Option<usize>, path: PathBuf, change: MachineChange) {
         if let Some(footprint) = &self.footprint {
-            footprint.borrow_mut().add_change(host, path, is_append);
+            footprint.borrow_mut().add_change(host, path, change);
         }
     }
 
