@@ -27,6 +27,8 @@ pub struct FileListing {
     pub uses: Vec<FileUse>,
     /// Whether they may have used further files.
     pub is_partial: bool,
+    /// Whether a task has set the date of a file or a setting of a server, which no snapshot keeps.
+    pub has_uncopied_result: bool,
     /// The files that they have created, removed or opened for writing.
     written: BTreeSet<PathBuf>,
     /// Whether they have done more to those than to append.

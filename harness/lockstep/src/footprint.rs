@@ -91,6 +91,11 @@ impl World {
                 self.supervisor.change_file(call.host, path, change);
             }
         }
+        if let Some(host) = call.host
+            && sets_given_date(call)
+        {
+            self.supervisor.note_given_date(host);
+        }
         // It matters whether a folder that a task has made is still there.
         let new_folder = match call.number {
             SYS_mkdir => path_at(call, AT_FDCWD, 0),
@@ -170,6 +175,15 @@ fn changes(call: &Call) -> Vec<(Option<PathBuf>, MachineChange)> {
         SYS_chmod | SYS_chown | SYS_lchown => vec![(by_name(0), Mode)],
         SYS_fchmodat | SYS_fchmodat2 | SYS_fchownat => vec![(in_folder(1), Mode)],
         _ => Vec::new(),
+    }
+}
+
+/// Without a pointer to dates, these calls take the present one.
+fn sets_given_date(call: &Call) -> bool {
+    match call.number {
+        SYS_utime | SYS_utimes => call.pointer(1) != 0,
+        SYS_futimesat | SYS_utimensat => call.pointer(2) != 0,
+        _ => false,
     }
 }
 

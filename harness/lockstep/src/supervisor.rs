@@ -77,6 +77,9 @@ pub trait Supervisor {
     /// Takes such a path that is to be changed.
     fn change_file(&mut self, host: Option<usize>, path: PathBuf, change: MachineChange);
 
+    /// Learns that a host gives a file a date of its own choice.
+    fn note_given_date(&mut self, host: usize);
+
     /// Takes the target of a symbolic link that a program or a script makes.
     fn link_to(&mut self, host: Option<usize>, target: PathBuf);
 

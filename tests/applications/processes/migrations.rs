@@ -89,6 +89,7 @@ mod wide {
         for (script, condition) in [
             ("mkfifo $RUN/pipe", "test -p $RUN/pipe"),
             ("(sleep 1; touch $RUN/late) &", "sleep 2; test -e $RUN/late"),
+            ("touch -d '40 days ago' $RUN/old", "find $RUN/old -mtime +30 | grep -q old"),
             (": >$HERE/state", "test ! -s $HERE/state; echo used >$HERE/state"),
         ] {
             assert!(runs_of_task(script, condition) > 3, "{script}");

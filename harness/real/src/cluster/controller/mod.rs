@@ -25,7 +25,7 @@ use super::network::Network;
 use super::network::switch::Switch;
 use super::run::Run;
 use super::sandbox::exchange::{self, Purpose, Request, Response};
-use super::sandbox::{bundles, disk_copies, images, mounts, origin, snapshot, trust};
+use super::sandbox::{bundles, disk_copies, images, mounts, origin, trust};
 use super::threads::exit_on_panic;
 use super::virtual_time::orders::Order;
 use super::virtual_time::simulator;
@@ -118,7 +118,7 @@ fn simulate(spec: &ClusterSpec, plan: &WorkloadPlan, purpose: Purpose) -> io::Re
         plan,
         link_effects,
         &with_copies,
-        snapshot::start_offset_ns(spec, makes_snapshot),
+        makes_snapshot,
     )
 }
 

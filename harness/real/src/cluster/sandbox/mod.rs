@@ -38,7 +38,7 @@ use crate::os::process::Process;
 use crate::os::spawn::subprocess;
 use crate::os::user;
 use aftermath_core::cluster::{Blindness, ClusterSpec, Control};
-use aftermath_core::dependencies::{FileListing, of_command};
+use aftermath_core::dependencies::of_command;
 use aftermath_core::hosts::RunError;
 use aftermath_core::oversight;
 use aftermath_core::workload::{Recorded, WorkloadPlan};
@@ -176,7 +176,7 @@ fn make_snapshot(maker: &ClusterSpec, plan: &WorkloadPlan) -> io::Result<Guard> 
     let files = first.as_ref().ok().and_then(|made| listing::read(made.folder()));
     // A task that resets a file of the machine must do so before every run.
     let must_repeat = snapshot::has_installed_role(maker)
-        && files.as_ref().is_none_or(FileListing::changes_machine);
+        && files.as_ref().is_none_or(|it| it.changes_machine() || it.has_uncopied_result);
     if let Ok(made) = first
         && !must_repeat
         && result_of_maker(&made).is_ok()

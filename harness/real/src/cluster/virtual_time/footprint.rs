@@ -1,7 +1,7 @@
 //! Writes down what a run uses of this machine: its variables, and the files that its programs name.
 
 use crate::cluster::sandbox::images::source_of;
-use crate::cluster::sandbox::{environment, layout, listing};
+use crate::cluster::sandbox::{environment, layout, listing, snapshot};
 use aftermath_core::cluster::ClusterSpec;
 use aftermath_core::dependencies::{FileListing, MachineChange};
 use aftermath_core::finding::{Access, FILE_USES_FILE, FileUse, SURROUNDINGS_FILE, Surroundings};
@@ -23,6 +23,8 @@ pub struct Footprint {
     private: Vec<String>,
     /// For each node, the volumes of its image; `None` if it has no image.
     volumes: Vec<Option<Vec<Volume>>>,
+    /// The numbers of the nodes that are tasks.
+    tasks: BTreeSet<usize>,
     listing: FileListing,
     /// What has been added. Programs repeat most paths, and bytes compare much faster than paths.
     seen: BTreeSet<(Option<usize>, Access, OsString)>,
@@ -35,6 +37,7 @@ impl Footprint {
         if folder.is_none() && !Path::new(listing::LIST_FILES).exists() {
             return None;
         }
+        let tasks = spec.nodes().enumerate().filter(|(_, (_, role))| role.is_once);
         let mut footprint = Footprint {
             folder,
             surroundings: Surroundings {
@@ -44,6 +47,7 @@ impl Footprint {
             },
             private: spec.roles.iter().flat_map(|role| role.private.clone()).collect(),
             volumes: spec.nodes().map(|(_, role)| Some(role.unpacked()?.volumes.clone())).collect(),
+            tasks: tasks.map(|(node, _)| node).collect(),
             listing: FileListing::default(),
             seen: BTreeSet::new(),
         };
@@ -87,6 +91,16 @@ impl Footprint {
         {
             self.listing.add_change(&path, change);
         }
+    }
+
+    pub fn add_given_date(&mut self, host: usize) {
+        self.listing.has_uncopied_result |= self.tasks.contains(&host);
+    }
+
+    /// Looks for statements of a task whose effect a restart of the database would change.
+    pub fn add_sent_bytes(&mut self, host: usize, bytes: &[u8]) {
+        self.listing.has_uncopied_result |= self.tasks.contains(&host)
+            && !snapshot::survives_restart(&String::from_utf8_lossy(bytes));
     }
 
     fn volumes_of(&self, host: Option<usize>) -> Option<&[Volume]> {

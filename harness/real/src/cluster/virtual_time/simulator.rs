@@ -13,8 +13,8 @@ use super::usage;
 use crate::cluster::host::syncs::Syncs;
 use crate::cluster::host::topology::Topology;
 use crate::cluster::sandbox::exchange::{self, Response};
-use crate::cluster::sandbox::layout;
 use crate::cluster::sandbox::stop::{self, ListedProcess};
+use crate::cluster::sandbox::{layout, snapshot};
 use aftermath_core::cluster::ClusterSpec;
 use aftermath_core::dependencies::MachineChange;
 use aftermath_core::faults::LinkEffect;
@@ -46,7 +46,7 @@ pub fn run(
     plan: &WorkloadPlan,
     link_effects: Vec<Option<LinkEffect>>,
     with_copies: &[String],
-    start_offset_ns: i64,
+    makes_snapshot: bool,
 ) -> io::Result<()> {
     let Topology { nodes, clients } = Topology::new(spec, plan.seed);
     let hosts = nodes.iter().map(|(host, _)| host).chain(clients.iter().map(|(host, _)| host));
@@ -68,13 +68,14 @@ pub fn run(
         watch: Rc::clone(&watch),
         watches_points: watches_points(spec, plan)
             || plan.observes_points
+            || makes_snapshot
             || delays.watches_messages(),
         delays,
         link_effects,
         nodes: nodes.len(),
         stop_after_ns: stop::requested_instant()?,
         stop_ns: None,
-        start_offset_ns,
+        start_offset_ns: snapshot::start_offset_ns(spec, makes_snapshot),
         disks: hosts.iter().map(disk).collect(),
     };
     let metering = usage::metering(spec, plan);
@@ -280,6 +281,11 @@ impl Supervisor for Faults {
         {
             syncs.disk.durable.forget_last_write();
         }
+        if let (Some(footprint), Event::Transfer { transfer, .. }) = (&self.footprint, &event)
+            && transfer.is_sent
+        {
+            footprint.borrow_mut().add_sent_bytes(host, &transfer.bytes);
+        }
         let mut watch = self.watch.borrow_mut();
         let sent = self.delays.message_of(host, &event);
         if let Some(inspection) = &mut self.inspection {
@@ -324,6 +330,12 @@ impl Supervisor for Faults {
 
     fn watches_files(&self) -> bool {
         self.footprint.is_some()
+    }
+
+    fn note_given_date(&mut self, host: usize) {
+        if let Some(footprint) = &self.footprint {
+            footprint.borrow_mut().add_given_date(host);
+        }
     }
 
     fn link_to(&mut self, host: Option<usize>, target: PathBuf) {

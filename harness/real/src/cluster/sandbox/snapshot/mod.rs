@@ -23,7 +23,7 @@ use aftermath_core::finding::Archiving;
 pub use bind_mounts::{bind_mounts_of, hash_of_files};
 pub use contents::{END_FILE, has_special_file, start_offset_ns};
 use roles::kept_roles;
-pub use roles::{has_installed_role, keeps};
+pub use roles::{has_installed_role, keeps, survives_restart};
 use std::io;
 use std::path::Path;
 

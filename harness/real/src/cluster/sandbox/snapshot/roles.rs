@@ -62,8 +62,8 @@ fn keeps_installed_database(spec: &ClusterSpec, role: &Role) -> bool {
         && survives_restart(schema)
 }
 
-fn survives_restart(schema: &str) -> bool {
-    let text = schema.to_ascii_lowercase().replace([' ', '\t', '\r', '\n'], "");
+pub fn survives_restart(statements: &str) -> bool {
+    let text = statements.to_ascii_lowercase().replace([' ', '\t', '\r', '\n'], "");
     !UNTIL_RESTART.iter().any(|words| text.contains(words))
 }
 
@@ -71,7 +71,11 @@ fn survives_restart(schema: &str) -> bool {
 fn can_start_once(spec: &ClusterSpec, role: &Role, has_installed_database: bool) -> bool {
     let mut earlier = spec.roles.iter().filter(|other| role.after.contains(&other.name));
     let is_all_images = role.image.is_some() && !has_installed_database;
-    let is_listed_task = role.is_once && role.private.is_empty() && lists_files(spec);
+    // The tracer cannot read the statements that a task sends over TLS.
+    let is_listed_task = role.is_once
+        && role.private.is_empty()
+        && lists_files(spec)
+        && survives_restart(&role.start);
     (is_all_images || is_listed_task)
         && !role.start.replace("${", "$").contains("$SEED")
         && role.setup.is_none()
