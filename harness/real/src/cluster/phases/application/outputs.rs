@@ -61,13 +61,15 @@ pub fn watch(progress: &Progress, group: &[usize]) -> Result<()> {
     let mut asked_ns = 0;
     let mut is_timed = true;
     let mut checked_activity = None;
+    // Reading a locked table would wait, and so delay the rows of the others.
+    let mut may_be_locked = false;
     let mut staleness = Staleness::new(progress, group[0]);
     loop {
         let period = Duration::from_nanos(*periods_ns.iter().min().expect("a group has an output"));
         let activity = progress.last_activity();
         let quiet_for = activity.elapsed();
         if quiet_for >= 2 * period && checked_activity.replace(activity) != Some(activity) {
-            is_timed = false;
+            is_timed = may_be_locked;
             for output in group {
                 is_timed = is_timed || needs_times(progress, *output)?;
             }
@@ -86,7 +88,9 @@ pub fn watch(progress: &Progress, group: &[usize]) -> Result<()> {
             return Ok(());
         }
         let previous_ns = std::mem::replace(&mut asked_ns, run.now_ns());
-        for (place, polled) in poll(progress, group)?.into_iter().enumerate() {
+        let answers = poll(progress, group)?;
+        may_be_locked = group.len() > 1 && answers.iter().any(Polled::is_err);
+        for (place, polled) in answers.into_iter().enumerate() {
             match polled {
                 Ok(Some(NewRows { rows, total })) => {
                     periods_ns[place] = outputs[group[place]].period_with(total);
