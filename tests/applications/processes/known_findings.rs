@@ -64,6 +64,26 @@ mod wide {
 
     #[test]
     #[ignore = "wide"]
+    fn the_place_between_two_commits_of_sqlite_is_the_same_in_every_journal_mode() {
+        for journal in ["delete", "truncate", "persist", "wal"] {
+            let scenario = format!(
+                "drain_within = '2s'\nvars.JOURNAL = '{journal}'\n\
+                 nodes = [{{ role = 'api', start = 'exec python3 $HERE/two_commits.py' }}]\n\
+                 inputs.orders = {{ http = 'POST http://api:8000/', count = 2 }}\n\
+                 outputs.mails = {{ sqlite = 'app.db', sql = 'select id from mails' }}"
+            );
+            let project = Project::of_program("two_commits.py", &scenario);
+            let options = ["--faults", "process-crash", "--step", "sync", "--every-point"];
+            project.aftermath(&[&["sweep", "app.toml"][..], &options].concat()).exits(1);
+            let histories = project.records().into_iter().filter_map(|record| record.history);
+            let mut places = Vec::from_iter(histories.flat_map(|history| history.steps.places));
+            places.dedup();
+            assert_eq!(places, ["in POST /, after commit of orders"], "{journal}");
+        }
+    }
+
+    #[test]
+    #[ignore = "wide"]
     fn only_a_whole_sweep_reports_and_removes_a_fixed_finding() {
         let project = blessed_shop();
         let before = baseline(&project);

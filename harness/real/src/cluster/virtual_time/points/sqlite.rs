@@ -17,7 +17,7 @@ const LOG_HEADER_BYTES: u64 = 32;
 const FRAME_HEADER_BYTES: u64 = 24;
 const PAGE_SIZE_AT: u64 = 8;
 
-/// A later sync of the log belongs to a checkpoint, ns.
+/// A later sync belongs to no commit, but for example to a checkpoint, ns.
 const SYNC_WITHIN_NS: u64 = 5_000_000;
 
 /// After a run has copied so many bytes, its further commits get no description.
@@ -25,10 +25,10 @@ const COPIED_BYTES_MAX: u64 = 2 << 30;
 
 const COPY: &str = "sqlite-copy";
 
-/// The page of an index counts for its table.
+/// The page of an index counts for its table. A trigger may have the name of another table.
 const TABLES_OF_PAGES: &str = "
     select pageno, tbl_name from dbstat cross join sqlite_schema using (name)
-    where tbl_name not glob 'sqlite_*'";
+    where type in ('table', 'index') and tbl_name not glob 'sqlite_*'";
 
 #[derive(Default)]
 pub struct SqliteCommits {
@@ -82,17 +82,28 @@ impl SqliteCommits {
             (FileChange::Sync, _) => {
                 if let Some(open) = self.open.get_mut(&key) {
                     open.points_ns.push(point.at_ns);
-                } else if let Some(last) = self.last.remove(&key)
-                    && point.at_ns - self.done[last].decided_ns < SYNC_WITHIN_NS
-                {
-                    self.done[last].points_ns.push(point.at_ns);
+                } else {
+                    self.add_final_sync(point, &key);
                 }
             }
             _ => _ = self.open.remove(&key),
         }
     }
 
+    /// Adds the sync that makes the last commit durable to that commit.
+    fn add_final_sync(&mut self, point: &FilePoint, key: &(usize, String)) {
+        if let Some(last) = self.last.remove(key)
+            && point.at_ns - self.done[last].decided_ns < SYNC_WITHIN_NS
+        {
+            self.done[last].points_ns.push(point.at_ns);
+        }
+    }
+
     fn pass_journal(&mut self, point: &FilePoint, key: (usize, String)) {
+        // With `journal_mode` truncate or persist, the emptied journal is synced.
+        if point.change == FileChange::Sync && !self.open.contains_key(&key) {
+            return self.add_final_sync(point, &key);
+        }
         let open = self.open.entry(key.clone()).or_default();
         open.has_journal = true;
         open.points_ns.push(point.at_ns);
@@ -102,8 +113,17 @@ impl SqliteCommits {
         }
     }
 
-    /// A transaction also syncs the folder of a new journal or log.
+    /// A transaction also syncs the folder of a new journal or log. With `synchronous = extra`, it does
+    /// so again after it has removed the journal.
     fn pass_other(&mut self, point: &FilePoint) {
+        let is_finished_in_folder = |key: &&(usize, String)| {
+            (key.0, Path::new(&key.1).parent()) == (point.node, Some(point.path.as_ref()))
+                && !self.open.contains_key(key)
+        };
+        let finished = self.last.iter().filter(|(key, _)| is_finished_in_folder(key));
+        if let Some(key) = finished.max_by_key(|(_, index)| **index).map(|(key, _)| key.clone()) {
+            self.add_final_sync(point, &key);
+        }
         for ((node, database), open) in &mut self.open {
             let is_database = open.has_journal && database == point.path;
             let is_folder = Path::new(database).parent() == Some(point.path.as_ref());
