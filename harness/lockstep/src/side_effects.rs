@@ -20,15 +20,26 @@ impl World {
     pub fn has_lasting_mapping(&self, host: usize) -> bool {
         let own = self.processes.values().filter(|process| process.host == Some(host));
         own.filter_map(|process| process.threads.first()).any(|thread| {
-            let maps = procfs::read(*thread, "maps");
-            maps.is_empty() || maps.lines().any(is_lasting)
+            let maps = procfs::read(*thread, "smaps");
+            maps.is_empty() || has_lasting(&maps)
         })
     }
 }
 
-/// Takes a line such as `7f00a000-7f00c000 rw-s 00000000 fe:00 12 /data/flags`.
-fn is_lasting(line: &str) -> bool {
-    let rights = line.split(' ').nth(1).unwrap_or_default();
-    let has_name = !line.ends_with("(deleted)") || line.contains("/SYSV");
-    rights.contains('w') && rights.contains('s') && has_name
+/// Each mapping begins with a line such as `7f00a000-7f00c000 r--s 00000000 fe:00 12 /data/flags`, and
+/// ends with its flags. `sh` means that writes reach the file. They may be forbidden just now, but
+/// `mprotect` can allow them unseen.
+fn has_lasting(smaps: &str) -> bool {
+    let mut has_name = false;
+    for line in smaps.lines() {
+        let mut words = line.split(' ');
+        match words.next() {
+            Some("VmFlags:") if has_name && words.any(|flag| flag == "sh") => return true,
+            Some(range) if !range.ends_with(':') => {
+                has_name = !line.ends_with("(deleted)") || line.contains("/SYSV");
+            }
+            _ => {}
+        }
+    }
+    false
 }

@@ -19,6 +19,7 @@
 //! | `images/` | nodes and servers from container images, and their cache |
 //! | `mistakes` | the errors for an application that cannot be judged |
 //! | `machine` | the errors on a machine that cannot sweep |
+//! | `merging` | equal faults at reads, which share one run |
 //! | `resuming` | sweeps that are cut short, and go on unless the program has changed |
 //! | `known_findings` | the baseline of a sweep |
 //! | `source_lines` | the lines of code in a finding, for each runtime |
@@ -30,6 +31,7 @@ mod flows;
 mod images;
 mod known_findings;
 mod machine;
+mod merging;
 mod migrations;
 mod mistakes;
 mod orders;

@@ -86,6 +86,10 @@ impl Silence {
         let Some(program) = self.programs.get_mut(&node) else { return };
         let mut words = None;
         if transfer.side == Side::Client && self.databases.contains(&peer) {
+            // A reply is merged with the request before it, which must be its own.
+            if transfer.is_sent {
+                self.connections.values_mut().for_each(|connection| connection.words = None);
+            }
             let connection = self.connections.entry(transfer.socket).or_default();
             words = connection.pass(transfer, action);
             self.has_unsteady_catalog |= index.is_some() && connection.reads.has_defined;
@@ -136,7 +140,11 @@ impl Connection {
             self.unanswered += u32::from(action.is_some());
             return self.words.clone();
         }
-        let Action::Reply(_, content) = action? else { return None };
+        let Some(Action::Reply(_, content)) = action else {
+            // A program that has seen the first rows handles an error in other code.
+            self.words = None;
+            return None;
+        };
         self.unanswered = self.unanswered.saturating_sub(1);
         if *content == Content::Error { None } else { self.words.take() }
     }
