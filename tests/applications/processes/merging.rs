@@ -75,4 +75,15 @@ key = ["id"]
         sweep(&project, &LOSSES, 0);
         assert!(!merged(&project).contains(at_prices) && !merged(&project).is_empty());
     }
+
+    #[test]
+    #[ignore = "wide"]
+    fn a_known_finding_stays_known_when_its_faults_no_longer_share_a_run() {
+        let project = project("swallowed read");
+        let options = [&LOSSES[..], &["--baseline", "known.toml"]].concat();
+        sweep(&project, &[&options[..], &["--bless"]].concat(), 0);
+        project.edit("reads.py", "select 1 from a", "select 'create' from a");
+        sweep(&project, &options, 0);
+        assert!(merged(&project).is_empty() && !findings(&project.records()).is_empty());
+    }
 }

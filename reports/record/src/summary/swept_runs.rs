@@ -180,6 +180,7 @@ impl Trials {
         }
         known.runs += 1;
         known.symptoms.extend(Symptom::of(record));
+        known.symptoms.extend(Symptom::of_merged_request(record));
     }
 }
 

@@ -47,6 +47,14 @@ impl Symptom {
         })
     }
 
+    /// The symptom of a lost request that this run stands for. An unrelated edit can give that fault a
+    /// run of its own, which must not look like a new finding.
+    pub(crate) fn of_merged_request(record: &Record) -> Option<Symptom> {
+        let merged = &record.history.as_deref()?.steps.stands_for;
+        let request = merged.iter().find(|cell| cell.fault == "lost-request")?;
+        Some(Symptom { fault: request.fault.clone(), ..Symptom::of(record)? })
+    }
+
     /// Whether a run has shown anything about the program. One that could not be made has not, and
     /// neither has one whose fault never came.
     pub fn is_evidence(record: &Record) -> bool {
