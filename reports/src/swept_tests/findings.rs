@@ -97,6 +97,23 @@ fn a_step_in_between_keeps_findings_apart_unless_one_of_them_stands_for_it() {
     assert_eq!(findings(&records).len(), 1);
 }
 
+#[test]
+fn runs_at_one_place_are_one_finding_and_so_are_those_of_one_input_around_a_gap() {
+    let mut records = sweep_with_call_in_between("XACK orders");
+    let mut count_with = |later: &str, is_cut_short: bool| {
+        history(&mut records[9]).steps.places = vec!["in POST /a, before any change".into()];
+        history(&mut records[10]).steps.places = vec![later.into()];
+        let plan = history(&mut records[0]).steps.sweep.as_mut().unwrap();
+        let crashes = plan.steps[ACK].faults.iter_mut().find(|it| it.fault == CRASH).unwrap();
+        crashes.runs += 9 * u64::from(is_cut_short);
+        findings(&records).len()
+    };
+    assert_eq!(count_with("in POST /a, before any change", false), 1);
+    assert_eq!(count_with("in POST /a, after XACK orders", false), 2);
+    assert_eq!(count_with("in POST /a, after XACK orders", true), 1);
+    assert_eq!(count_with("in POST /b, after XACK orders", true), 2);
+}
+
 fn fail(record: &mut Record, error: &str) {
     record.unproven = Some(Unproven::Failed);
     let log = format!("\n    raise Error(text)\n    {error}\n    at fail (errors.js:1)");

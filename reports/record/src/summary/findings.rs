@@ -11,11 +11,14 @@
 //! 2. A window joins a finding if it lies within the first window of that finding. Faults come in
 //!    the order of their columns, so that first window is usually one of crashes.
 //!
+//! Runs at one [place](super::symptom::Symptom::place) are neighbours, since they would get one name.
+//! So are those of one input in a sweep that was cut short, which may lack the runs between them.
+//!
 //! A window that reaches further stays a finding of its own. If a power loss also loses rows where
 //! a crash does not, then a sync is missing, whatever else is wrong. In doubt, a bug is reported
 //! twice.
 
-use super::step_table::{StepOutcome, StepRow, StepTable, column_rank, columns};
+use super::step_table::{StepCell, StepOutcome, StepRow, StepTable, column_rank, columns};
 use super::symptom::Symptom;
 use crate::format::history::kind;
 use crate::format::program_steps::CallSource;
@@ -125,6 +128,28 @@ struct Seen<'a> {
     row: usize,
     /// The steps of the further places that its runs stand for.
     further_steps: Vec<&'a str>,
+    /// Whether planned runs with its fault at its role are missing.
+    has_gaps: bool,
+    /// The faults with which some run at its step has held.
+    held_faults: Vec<&'a str>,
+}
+
+impl Seen<'_> {
+    /// "in POST /orders, after COMMIT of INSERT orders". Records of earlier releases have none.
+    fn places(&self) -> &[String] {
+        self.outcome.record.history.as_ref().map_or(&[], |history| &history.steps.places)
+    }
+
+    /// The first part of its last place: "in POST /orders".
+    fn input(&self) -> Option<&str> {
+        let place = self.places().last()?;
+        place.split_once(", after ").or_else(|| place.split_once(", before ")).map(|parts| parts.0)
+    }
+
+    /// Whether missing runs with its fault may lie between it and another run.
+    fn has_gap_to(&self, other: &Seen) -> bool {
+        self.has_gaps && self.input().is_some() && self.input() == other.input()
+    }
 }
 
 type Window<'a> = Vec<Seen<'a>>;
@@ -154,14 +179,29 @@ fn findings_of<'a>(rows: &[StepRow<'a>], is_of_pairs: bool) -> Vec<Finding<'a>> 
 fn not_held<'a>(rows: &[StepRow<'a>]) -> Vec<Seen<'a>> {
     let mut all = Vec::new();
     for (row, step) in rows.iter().enumerate() {
+        let has_held = |cell: &&StepCell| {
+            cell.results().iter().any(|(outcome, _)| outcome.ending.status() == Status::Held)
+        };
+        let held_faults = Vec::from_iter(step.cells.iter().filter(has_held).map(|cell| cell.fault));
         for cell in &step.cells {
+            let own_rows = rows.iter().filter(|other| other.role == step.role);
+            let has_gaps =
+                own_rows.filter_map(|it| it.cell(cell.fault)).any(|it| it.missing_runs() > 0);
             for outcome in cell.outcomes.iter().filter(|it| it.ending.status() != Status::Held) {
                 let stands_in = |other: &&StepRow| {
                     let mut places = other.cells.iter().flat_map(|cell| &cell.stood_for);
                     places.any(|(standing, _)| std::ptr::eq(*standing, *outcome))
                 };
                 let further_steps = rows.iter().filter(stands_in).map(|it| it.name).collect();
-                all.push(Seen { outcome, role: step.role, fault: cell.fault, row, further_steps });
+                all.push(Seen {
+                    outcome,
+                    role: step.role,
+                    fault: cell.fault,
+                    row,
+                    further_steps,
+                    has_gaps,
+                    held_faults: held_faults.clone(),
+                });
             }
         }
     }
@@ -193,7 +233,11 @@ fn are_neighbours(one: &Seen, other: &Seen) -> bool {
     if let Some(is_same) = grouping_of_baseline(one, other) {
         return is_same && one.fault == other.fault;
     }
-    let is_near = is_at_same_position(one, other) || follows(one, other) || follows(other, one);
+    let is_near = is_at_same_position(one, other)
+        || follows(one, other)
+        || follows(other, one)
+        || (!one.places().is_empty() && one.places() == other.places())
+        || one.has_gap_to(other);
     is_near && one.fault == other.fault && (has_harm_of(one, other) || has_harm_of(other, one))
 }
 
@@ -229,6 +273,7 @@ fn lies_within(window: &Window, outer: &Window) -> bool {
         one.row == other.row
             || is_at_same_position(one, other)
             || message.is_some() && message == other.outcome.progress.message()
+            || other.has_gap_to(one) && !one.held_faults.contains(&other.fault)
     };
     // Two windows of one fault have a position between them at which the program held.
     let is_same_fault = window[0].fault == outer[0].fault;
