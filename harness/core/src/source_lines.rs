@@ -13,17 +13,34 @@ pub struct WantedCall {
     /// The last calls of its node to the same peer, or to files. If those differ, the point with the
     /// same name and count is another call.
     context: Vec<String>,
+    /// The name of its node's next call.
+    next: Option<String>,
 }
 
 impl WantedCall {
     /// `points` are those of its run, at least up to it.
     pub fn new(point: &Point, points: &[Point]) -> WantedCall {
         let peer_of = |point: &Point| point.peer.as_ref().map(|peer| peer.host.clone());
-        let earlier = points[..points.partition_point(|it| it.at_ns < point.at_ns)].iter().rev();
-        let own = earlier.filter(|it| it.node == point.node && it.action.has_effect());
-        let own = own.filter(|it| !matches!(it.action, Action::File(FileChange::Lock, _)));
+        let is_own_call = |it: &&Point| {
+            let is_lock = matches!(it.action, Action::File(FileChange::Lock, _));
+            it.node == point.node && it.action.has_effect() && !is_lock
+        };
+        let (earlier, rest) = points.split_at(points.partition_point(|it| it.at_ns < point.at_ns));
+        let own = earlier.iter().rev().filter(is_own_call);
         let context = own.filter(|it| peer_of(it) == peer_of(point)).map(Point::name);
-        WantedCall { point: point.clone(), context: context.take(CONTEXT_CALLS).collect() }
+        let next = rest.iter().filter(is_own_call).find(|it| it.at_ns > point.at_ns);
+        WantedCall {
+            point: point.clone(),
+            context: context.take(CONTEXT_CALLS).collect(),
+            next: next.map(Point::name),
+        }
+    }
+
+    /// Whether a point of another run is named like the call that follows this one.
+    pub fn is_followed_by(&self, point: &Point) -> bool {
+        point.node == self.point.node
+            && self.next == Some(point.name())
+            && !self.is_named_like(point)
     }
 
     /// Whether a point of another run has its name and its count.

@@ -94,6 +94,20 @@ mod wide {
 
     #[test]
     #[ignore = "wide"]
+    fn a_line_that_waits_for_a_call_only_after_the_next_one_is_not_named() {
+        let file = "coroutines.py";
+        let project = project(file, "exec python3 $HERE/coroutines.py");
+        let start = "charge = asyncio.get_running_loop().run_in_executor(None, urlopen";
+        project.edit(file, "await asyncio.to_thread(urlopen", start);
+        project.edit(file, "# the charge", "\n        await asyncio.sleep(0.02)");
+        project.edit(file, "# the write", "# the write\n        await charge");
+        project.aftermath(&SWEEP).exits(1);
+        let write = marked(&project, file, "the write");
+        assert_eq!(named_lines(&project), [format!("before {file}:{write}")]);
+    }
+
+    #[test]
+    #[ignore = "wide"]
     fn an_async_function_of_node_is_named() {
         names_both_calls(&project("promises.mjs", "exec node $HERE/promises.mjs"), "promises.mjs");
     }

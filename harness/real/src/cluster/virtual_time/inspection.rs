@@ -9,6 +9,7 @@
 use crate::cluster::stacks::runtime::Runtime;
 use crate::cluster::stacks::{ANSWER_FILE, Dump, Moment, REQUEST_FILE, StackAnswer, StackRequest};
 use aftermath_core::points::Point;
+use aftermath_core::source_lines::WantedCall;
 use aftermath_lockstep::{Caller, Event, FIRST_HOOK_FD, Host, Inspector, InspectorOrder, Unsent};
 use std::collections::BTreeMap;
 use std::fs;
@@ -48,6 +49,8 @@ pub struct Inspection {
     /// By the process, the index of the dump that it is writing, and until when.
     writing: BTreeMap<i32, (usize, i64)>,
     hold: Option<Hold>,
+    /// The call of the latest hold.
+    held_call: Option<WantedCall>,
     agenda: Vec<(i64, Task)>,
     orders: Vec<InspectorOrder>,
     now_ns: i64,
@@ -88,6 +91,7 @@ impl Inspection {
             announced: BTreeMap::new(),
             writing: BTreeMap::new(),
             hold: None,
+            held_call: None,
             agenda: Vec::new(),
             orders: Vec::new(),
             now_ns: 0,
@@ -122,6 +126,10 @@ impl Inspection {
 
     /// Takes a point with those before it.
     pub fn pass_point(&mut self, point: &Point, points: &[Point]) {
+        // The program has gone on without the reply, and waits for it only at some later line.
+        if self.held_call.as_ref().is_some_and(|held| held.is_followed_by(point)) {
+            self.end_hold(false);
+        }
         let mut due = self.request.wishes.extract_if(.., |_, (call, _)| call.is_named_like(point));
         let (Some((call, (wanted, moment))), Some(caller)) = (due.next(), self.caller) else {
             return;
@@ -137,6 +145,7 @@ impl Inspection {
         } else if moment == Moment::InCall {
             self.dump(Some(call), caller, moment);
         } else {
+            self.held_call = Some(wanted);
             self.begin_hold(call, caller, moment);
         }
     }
