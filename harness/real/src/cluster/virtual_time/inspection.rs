@@ -130,8 +130,10 @@ impl Inspection {
         if self.held_call.as_ref().is_some_and(|held| held.is_followed_by(point)) {
             self.end_hold(false);
         }
-        let mut due = self.request.wishes.extract_if(.., |_, (call, _)| call.is_named_like(point));
-        let (Some((call, (wanted, moment))), Some(caller)) = (due.next(), self.caller) else {
+        let wishes = &mut self.request.wishes;
+        let number = wishes.keys().copied().find(|call| wishes[call].0.is_named_like(point));
+        let due = number.and_then(|call| wishes.remove_entry(&call));
+        let (Some((call, (wanted, moment))), Some(caller)) = (due, self.caller) else {
             return;
         };
         if self.request.wishes.is_empty() {
