@@ -10,12 +10,15 @@
 //! in POST /orders, after sync orders.log #2
 //! ```
 //!
+//! A heartbeat can come anywhere in between, so the steps of such timers do not count.
+//!
 //! Baselines store these words, so they must not change.
 
 use super::impact::{changes_something, host_of, is_lock};
 use aftermath_core::points::{Action, Message, Point, Points};
-use aftermath_judge::steps::Steps;
+use aftermath_judge::steps::{Step, Steps};
 use aftermath_systems::protocol::{MILLISECOND, Nanos};
+use std::collections::BTreeSet;
 
 /// A node that has no step for its inputs begins a new piece of work after a pause this long, ns.
 const PAUSE_NS: Nanos = 20 * MILLISECOND;
@@ -23,7 +26,11 @@ const PAUSE_NS: Nanos = 20 * MILLISECOND;
 /// The place of the point with this index. `has_effect` says whether the fault lets its own call work.
 pub fn place_of(run: &Points, steps: &Steps, index: usize, has_effect: bool) -> String {
     let points = steps.points;
-    let own = Vec::from_iter((0..=index).filter(|it| points[*it].node == points[index].node));
+    let mut own = Vec::from_iter((0..=index).filter(|it| points[*it].node == points[index].node));
+    let timers = timer_steps(run, steps, &points[index].node);
+    if !timers.contains(&points[index].name()) {
+        own.retain(|it| !timers.contains(&points[*it].name()));
+    }
     let is_input = |it: &usize| steps.step_of(*it).is_some_and(|step| steps.list[step].is_input);
     let input = own.iter().rposition(is_input);
     let is_pause = |pair: &[usize]| points[pair[1]].at_ns - points[pair[0]].at_ns >= PAUSE_NS;
@@ -40,6 +47,21 @@ pub fn place_of(run: &Points, steps: &Steps, index: usize, has_effect: bool) -> 
         Some(input) => format!("in {}, {position}", name(steps, own[input])),
         None => position,
     }
+}
+
+/// The names of the points that a node repeats when it is idle, and makes less often than it gets inputs.
+fn timer_steps(run: &Points, steps: &Steps, node: &str) -> BTreeSet<String> {
+    let count_of =
+        |step: &Step| step.points.iter().filter(|it| steps.points[**it].node == node).count();
+    let inputs = steps.list.iter().filter(|step| step.is_input).map(count_of).max().unwrap_or(0);
+    let late = run.after_break.iter().filter(|it| it.node == node && !ends_transaction(it));
+    let mut seen = BTreeSet::new();
+    // The last input also comes after a break, but only once.
+    let repeated = late.map(Point::name).filter(|name| !seen.insert(name.clone()));
+    let is_rare = |name: &String| {
+        steps.points.iter().filter(|it| it.node == node && it.name() == *name).count() < inputs
+    };
+    repeated.filter(is_rare).collect()
 }
 
 /// The names of the changes that a node makes at these points.

@@ -470,3 +470,23 @@ fn places_are_named_by_changes_so_that_further_reads_add_none() {
         ["in reply to BLPOP orders, after UPDATE points #2"]
     );
 }
+
+#[test]
+fn a_heartbeat_between_the_calls_of_an_input_changes_no_place() {
+    let mut run = Run::default();
+    for order in 0..4 {
+        run.call(("BLPOP orders", 100), 50 * MILLISECOND, (order, 0));
+        for name in CHECKOUT {
+            run.call((name, 50), 0, (order, 0));
+            if (order, name) == (0, "COMMIT") {
+                run.call(("PUBLISH heartbeat", 50), 0, (order, 0));
+                run.call(("SELECT flags", 50), 0, (order, 0));
+            }
+        }
+    }
+    let beat = run.points.list.iter().find(|point| point.name().starts_with("PUBLISH")).unwrap();
+    run.points.after_break = vec![beat.clone(); 2];
+    let trials = planned(&run.points, &SweepScope { every_point: true, ..default_scope() }).trials;
+    let place = &trials.iter().find(|trial| trial.step == "SELECT flags to db1").unwrap().place;
+    assert_eq!(place, "in reply to BLPOP orders, after COMMIT of INSERT orders");
+}
