@@ -78,6 +78,20 @@ mod wide {
 
     #[test]
     #[ignore = "wide"]
+    fn a_discovered_table_in_which_only_a_generated_value_changes_stops_no_sweep() {
+        let project = shop_with("");
+        let table = "database.execute(\"create table if not exists head as select 'a' as room, \
+                     hex(randomblob(16)) as token\")\nhas_new_orders = ";
+        project.edit("shop.py", "has_new_orders = ", table);
+        let update =
+            "own.execute('update head set token = hex(randomblob(16))')\n        own.commit()";
+        project.edit("shop.py", "own.commit()", update);
+        assert!(sweep(&project, "correct", 0).contains("generated in head"));
+        sweep(&project, "buggy", 1);
+    }
+
+    #[test]
+    #[ignore = "wide"]
     fn discovered_outputs_break_on_a_loss_and_ask_about_a_duplicate() {
         let project = shop_with("");
         let printed = sweep(&project, "buggy", 1);

@@ -35,11 +35,10 @@ impl ExpectedOutputs {
     ) -> Result<ExpectedOutputs, String> {
         let plain = references(&ReferenceVariation::Plain)?;
         let shifted = references(&ReferenceVariation::Shifted)?;
-        let mut views = Vec::new();
-        for (number, output) in application.outputs.iter().enumerate() {
-            let view = view_of(output, number, &plain, &shifted);
-            views.push(view.map_err(|why| format!("the output `{}` {why}", output.name)));
-        }
+        let outputs = application.outputs.iter().enumerate();
+        let views =
+            Vec::from_iter(outputs.map(|(number, it)| view_of(it, number, &plain, &shifted)));
+        let views = require_changes(&application.outputs, views, &plain);
         let mut normal_holdings = plain.application.holdings.clone();
         normal_holdings.merge(shifted.application.holdings.clone());
         let shape =
@@ -109,14 +108,33 @@ fn view_of(
             .to_string());
     }
     let runs = [&log.rows[..], final_rows(shifted, number)];
-    let view = with_sums(stable_view(&written, &runs)?, output, &runs);
-    if is_unchanged(&view, log) {
-        return Err(format!(
-            "is the same before and after the inputs, so no loss could be detected{}",
-            why_idle(plain)
-        ));
+    Ok(with_sums(stable_view(&written, &runs)?, output, &runs))
+}
+
+/// Rejects each view that shows nothing of the inputs, and puts its output's name into each error.
+///
+/// A discovered output may be a table in which the inputs change only generated values, such as the id
+/// of the latest event. It is compared by its other columns and its links, if another output changes.
+fn require_changes(
+    outputs: &[Output],
+    views: Vec<Result<View, String>>,
+    plain: &Recorded,
+) -> Vec<Result<View, String>> {
+    let logs = &plain.application.outputs;
+    let mut each = views.iter().zip(logs);
+    let has_change = each.any(|(view, log)| view.as_ref().is_ok_and(|it| !is_unchanged(it, log)));
+    let mut checked = Vec::new();
+    for ((output, log), mut view) in outputs.iter().zip(logs).zip(views) {
+        let may_stay = output.must_be_empty() || (output.is_discovered && has_change);
+        if !may_stay && view.as_ref().is_ok_and(|view| is_unchanged(view, log)) {
+            view = Err(format!(
+                "is the same before and after the inputs, so no loss could be detected{}",
+                why_idle(plain)
+            ));
+        }
+        checked.push(view.map_err(|why| format!("the output `{}` {why}", output.name)));
     }
-    Ok(view)
+    checked
 }
 
 fn is_unchanged(view: &View, log: &OutputLog) -> bool {
