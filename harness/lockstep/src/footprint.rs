@@ -192,7 +192,9 @@ fn access(call: &Call) -> Access {
         return Access::Executed;
     }
     let Some(flags) = open_flags(call) else { return Access::Looked };
-    let gets_no_data = flags & (O_PATH | O_TRUNC) != 0 || flags & O_ACCMODE == O_WRONLY;
+    let gets_no_data = flags & (O_PATH | O_TRUNC) != 0
+        || flags & (O_CREAT | O_EXCL) == O_CREAT | O_EXCL
+        || flags & O_ACCMODE == O_WRONLY;
     if gets_no_data { Access::Looked } else { Access::Read }
 }
 

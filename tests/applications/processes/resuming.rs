@@ -103,6 +103,15 @@ mod wide {
 
     #[test]
     #[ignore = "wide"]
+    fn a_temporary_file_in_a_folder_of_the_machine_does_not_prevent_resuming() {
+        let temporary = "import tempfile; tempfile.NamedTemporaryFile(dir='/var/tmp').close()";
+        let project = shop_with_recovery(temporary);
+        sweep(&project, &["--fail-fast"]).exits(1);
+        sweep(&project, &[]).exits(1).complains("resuming after");
+    }
+
+    #[test]
+    #[ignore = "wide"]
     fn files_behind_a_link_to_a_folder_are_unknown_so_no_verdict_is_reused() {
         let project = shop_with_recovery("os.symlink(os.environ['HERE'], 'app')");
         sweep(&project, &["--fail-fast"]).exits(1);
