@@ -8,9 +8,10 @@
 //! | a crash | at every chosen commit and call to a third party |
 //! | an overlap | three times at each change that follows a read or has no transaction |
 //! | an error reply | at each step that calls a third party, before and after its effect |
+//! | SIGTERM | also in a wait that ends with a change |
 //! | any other, and a crash | once at each step that commits, answers or changes something |
 
-use super::fault::{SweptFault, SweptFaultKind};
+use super::fault::{FaultForm, SweptFault, SweptFaultKind};
 use super::impact::CallImpact;
 use std::collections::BTreeMap;
 
@@ -23,7 +24,7 @@ pub fn is_in_first_pass(fault: &SweptFault) -> bool {
         (SweptFaultKind::Crash, CallImpact::Commits) => fault.rank == 0 || !fault.is_at_reply,
         (SweptFaultKind::Overlap, _) => fault.rank < 3,
         (SweptFaultKind::ErrorReply, _) => fault.rank < 2,
-        _ => fault.rank == 0,
+        _ => fault.rank == 0 || matches!(fault.form, FaultForm::InWait(_)),
     }
 }
 
