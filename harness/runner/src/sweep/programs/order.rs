@@ -6,7 +6,7 @@
 //! | fault | where |
 //! |---|---|
 //! | a crash | at every chosen commit and call to a third party |
-//! | an overlap | three times at each change that follows a read or has no transaction |
+//! | an overlap | at each step that changes something after a read, with a copy and with another input |
 //! | an error reply | at each step that calls a third party, before and after its effect |
 //! | SIGTERM | also in a wait that ends with a change |
 //! | any other, and a crash | once at each step that commits, answers or changes something |
@@ -22,8 +22,7 @@ pub fn is_in_first_pass(fault: &SweptFault) -> bool {
     match (fault.kind, fault.impact) {
         (_, CallImpact::Uncommitted | CallImpact::None) => false,
         (SweptFaultKind::Crash, CallImpact::Commits) => fault.rank == 0 || !fault.is_at_reply,
-        (SweptFaultKind::Overlap, _) => fault.rank < 3,
-        (SweptFaultKind::ErrorReply, _) => fault.rank < 2,
+        (SweptFaultKind::Overlap | SweptFaultKind::ErrorReply, _) => fault.rank < 2,
         _ => fault.rank == 0 || matches!(fault.form, FaultForm::InWait(_)),
     }
 }

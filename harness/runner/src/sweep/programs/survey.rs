@@ -268,12 +268,10 @@ impl<'a> PointSurvey<'a> {
         let request = step.points.iter().rfind(|it| **it <= index).copied().unwrap_or(index);
         let impact = CallImpact::of(points, request, roles);
         if kind == SweptFaultKind::Overlap {
-            // A race needs a change that rests on an earlier read, or one that others can see at once.
-            // Reads of files are no points.
+            // A race needs a change that rests on an earlier read. Reads of files are no points.
             let may_race = match points[index].action {
                 Action::File(FileChange::Lock, _) => self.follows_read(index),
                 Action::File(..) => true,
-                Action::Send(_) if impact == CallImpact::Changes => true,
                 _ => impact != CallImpact::None && self.follows_read(index),
             };
             return if may_race {
