@@ -142,11 +142,14 @@ impl CaseSweepPlan {
                     let all = survey.candidates(step, kind);
                     own.extend(survey.partial_losses(step, &all, scope.every_point, own.len()));
                 } else if kind == SweptFaultKind::Overlap && is_asked {
-                    let others = survey.other_overlaps(step, &chosen.points, own.len());
-                    if others.len() > OTHER_OVERLAPS_MAX {
-                        self.crowded.insert(step.name.clone());
+                    for others in survey.other_overlaps(step, &chosen.points) {
+                        if others.len() > OTHER_OVERLAPS_MAX {
+                            self.crowded.insert(step.name.clone());
+                        }
+                        for (index, form) in others.into_iter().take(OTHER_OVERLAPS_MAX) {
+                            own.push(survey.trial(step, kind, index, form, own.len()));
+                        }
                     }
-                    own.extend(others.into_iter().take(OTHER_OVERLAPS_MAX));
                 }
                 self.enter(step, count, kind, own.len() as u64);
                 trials.extend(own.into_iter().map(|trial| SweptFault { timing, ..trial }));

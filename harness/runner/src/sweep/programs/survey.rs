@@ -202,7 +202,7 @@ impl<'a> PointSurvey<'a> {
         ranked.map(|(rank, (index, form))| self.trial(step, kind, index, form, rank)).collect()
     }
 
-    fn trial(
+    pub fn trial(
         &self,
         step: &Step,
         kind: SweptFaultKind,
@@ -359,12 +359,12 @@ impl<'a> PointSurvey<'a> {
         trials
     }
 
-    /// The overlaps at the other points of a step that act on what the program has just read. Whether
-    /// two inputs race can depend on data that only the program has, so each input meets its rivals
-    /// there, and the next one first. `rank` is that of the first trial.
-    pub fn other_overlaps(&self, step: &Step, chosen: &[usize], rank: usize) -> Vec<SweptFault> {
+    /// The overlaps at the other points of a step that act on what the program has just read: those
+    /// with later inputs, and those with a copy. Whether two requests race can depend on data that
+    /// only the program has, so each input meets its rivals there, and the next one first.
+    pub fn other_overlaps(&self, step: &Step, chosen: &[usize]) -> [Vec<(usize, FaultForm)>; 2] {
         let inputs = self.observed.inputs;
-        let mut places = Vec::new();
+        let (mut with_others, mut with_copy) = (Vec::new(), Vec::new());
         let mut earlier: BTreeMap<usize, usize> = BTreeMap::new();
         for index in self.candidates(step, SweptFaultKind::Overlap) {
             if !self.follows_read(index) {
@@ -373,16 +373,20 @@ impl<'a> PointSurvey<'a> {
             let Some(held) = inputs.current(self.steps.points[index].at_ns) else { continue };
             let round = earlier.entry(held).or_default();
             *round += 1;
-            if !chosen.contains(&index) {
-                let rivals = inputs.rivals(held).into_iter().enumerate();
-                places.extend(rivals.map(|(nth, id)| ((nth, *round), index, id)));
+            if chosen.contains(&index) {
+                continue;
+            }
+            for (nth, id) in inputs.rivals(held).into_iter().enumerate() {
+                with_others.push(((nth, *round), (index, FaultForm::With(id.to_string()))));
+            }
+            if inputs.can_be_copied(held, self.gets_requests) {
+                with_copy.push(((0, *round), (index, FaultForm::Usual)));
             }
         }
-        places.sort_by_key(|(order, ..)| *order);
-        let trial = |((_, index, id), rank): ((_, usize, &str), usize)| {
-            self.trial(step, SweptFaultKind::Overlap, index, FaultForm::With(id.to_string()), rank)
-        };
-        places.into_iter().zip(rank..).map(trial).collect()
+        [with_others, with_copy].map(|mut places| {
+            places.sort_by_key(|(order, _)| *order);
+            places.into_iter().map(|(_, place)| place).collect()
+        })
     }
 
     /// Whether a point is the first request after a read. The reads of a file are no points, so any
