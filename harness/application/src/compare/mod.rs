@@ -11,6 +11,7 @@
 //! | Does one run without faults explain all outputs? | `explanation` |
 //! | Does anything but the fault explain a difference? | `excuses` |
 //! | Do the rows come in the right order, and in the right files? | `row_order` and `row_files` |
+//! | Does another order of the inputs still give the stated rows? | `stated_order` |
 //! | Did each flow of requests come to its end? | `flows` |
 //! | What counts in an output whose guarantee is unknown? | `discovered` |
 
@@ -22,3 +23,4 @@ pub mod explanation;
 pub mod flows;
 pub mod row_files;
 pub mod row_order;
+pub mod stated_order;

@@ -2,7 +2,7 @@
 //!
 //! | `rows` | a run without faults | a run with faults |
 //! |---|---|---|
-//! | some rows | must have them | is compared with that run, as any output is |
+//! | some rows | must have them | is compared with that run, and under `ordered` must have them in any order of the inputs |
 //! | `[]` | must have none | must have none, whatever became of its inputs |
 
 use super::columns::columns_of;

@@ -16,6 +16,7 @@ use crate::compare::excuses::DifferenceExcuses;
 use crate::compare::explanation::{CandidateReference, CandidateReferences, ReferenceSearch};
 use crate::compare::row_files;
 use crate::compare::row_order;
+use crate::compare::stated_order;
 use crate::expect::shape::OutputShape;
 use crate::expect::stated;
 use crate::explain::causes;
@@ -75,6 +76,7 @@ impl RunComparison<'_> {
         // Step 5 checks what a comparison of rows alone cannot see: their order and their files.
         let right = self.with_copies(&chosen.copies)?;
         for (number, compared) in group.iter().zip(&mut outputs) {
+            stated_order::check(self, *number, &chosen.copies, compared)?;
             row_order::check(self, *number, &right, compared);
             row_files::check(self, *number, &right, compared);
             if self.outputs()[*number].is_discovered {
