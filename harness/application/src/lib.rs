@@ -18,11 +18,13 @@
 //! | `verdict` | records the charge as lost, which breaks the run |
 //!
 //! A module uses only those above it, except that `expect` builds on `rows`. Apart from
-//! these, [`targets`] finds the places at which a fault such as that crash is worth trying.
+//! these, `guesses` has all that is inferred from names, and [`targets`] finds the places at which a
+//! fault such as that crash is worth trying.
 
 mod compare;
 mod expect;
 mod explain;
+mod guesses;
 mod measure;
 pub mod plan;
 mod rows;

@@ -66,6 +66,14 @@ impl DifferenceExcuses<'_> {
             self.excuse_batches(number, compared, right);
             self.excuse_time(number, compared)?;
             self.excuse_login(number, compared)?;
+            if let Some(link) = compared.differences.doubtful_link.take() {
+                let column = wording::column(&link.slot.column);
+                compared.doubt.get_or_insert(format!(
+                    "has a row whose {}, which is harmless only if that is the id of an attempt, or \
+                     no link at all; if so, write ignore = [\"{column}\"]",
+                    link.text
+                ));
+            }
         }
         Ok(())
     }

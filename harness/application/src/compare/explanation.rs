@@ -13,7 +13,9 @@
 //! | 2 orders, 2 invoices | 1 order, 1 invoice | 1 order, 1 invoice | duplicates |
 
 use super::copies::PossibleCopies;
-use crate::expect::links::{colliding_times, joined_links, moved_times, outgrown_numbers};
+use crate::expect::links::{
+    ValueLink, colliding_times, joined_links, moved_times, outgrown_numbers,
+};
 use crate::expect::shape::OutputShape;
 use crate::rows::differences::{BrokenLink, RowDifferences, size};
 use crate::rows::state::OutputState;
@@ -62,6 +64,10 @@ impl CandidateReference {
     pub fn count(&self) -> usize {
         self.differences.iter().map(RowDifferences::count).sum()
     }
+
+    pub fn has_doubtful_link(&self) -> bool {
+        self.differences.iter().any(|found| found.doubtful_link.is_some())
+    }
 }
 
 impl ReferenceSearch<'_> {
@@ -82,7 +88,7 @@ impl ReferenceSearch<'_> {
         // These are taken from the end: one copy of each message, then the most, then the fewest.
         let mut likely = vec![self.copies.fewest(), self.copies.most(), self.copies.once()];
         loop {
-            if list.last().is_some_and(|trial| trial.count() == 0) {
+            if list.last().is_some_and(|trial| trial.count() == 0 && !trial.has_doubtful_link()) {
                 return Ok(CandidateReferences { list, is_complete: true });
             }
             if let Some(copies) = likely.pop() {
@@ -176,12 +182,21 @@ impl ReferenceSearch<'_> {
             place_of(output).is_some_and(|place| all[place].violations(&self.outputs[output]) == 0)
         };
         // A lost or repeated row also breaks its links, and would be reported twice.
-        let mut links = Vec::from_iter(&self.shape.links);
-        links.retain(|link| link.slots.iter().all(|slot| has_right_rows(slot.output)));
-        let mut broken: Vec<BrokenLink> =
-            links.iter().flat_map(|link| link.broken(self.outputs, self.observed, right)).collect();
+        let broken_among = |links: &[ValueLink]| {
+            let mut links = Vec::from_iter(links);
+            links.retain(|link| link.slots.iter().all(|slot| has_right_rows(slot.output)));
+            let broken = links.iter().flat_map(|it| it.broken(self.outputs, self.observed, right));
+            let broken: Vec<BrokenLink> = broken.collect();
+            if broken.is_empty() {
+                joined_links(&links, self.outputs, self.observed, right)
+            } else {
+                broken
+            }
+        };
+        let mut broken = broken_among(&self.shape.links);
+        let mut doubtful = None;
         if broken.is_empty() {
-            broken = joined_links(&links, self.outputs, self.observed, right);
+            doubtful = broken_among(&self.shape.possible_links).into_iter().next();
         }
         // Times can be compared with those of the reference run only if both runs have one clock.
         for slot in &self.shape.steady_times {
@@ -200,6 +215,10 @@ impl ReferenceSearch<'_> {
         }
         for broken in broken {
             all[place_of(broken.slot.output).expect("it is in the group")].links.push(broken);
+        }
+        if let Some(link) = doubtful {
+            let place = place_of(link.slot.output).expect("it is in the group");
+            all[place].doubtful_link = Some(link);
         }
         all
     }

@@ -20,6 +20,8 @@ pub struct OutputShape {
     /// For each output, the part that is compared, or else the reason why none can be.
     pub views: Vec<Result<View, String>>,
     pub links: Vec<ValueLink>,
+    /// The links that there are if names mean nothing.
+    pub possible_links: Vec<ValueLink>,
     /// The slots whose times are near each other in the runs without faults.
     pub steady_times: Vec<RowSlot>,
     /// The columns that number their rows, each with the index of its output.
@@ -34,10 +36,15 @@ impl OutputShape {
         views: Vec<Result<View, String>>,
         runs: [Arc<Recorded>; 2],
     ) -> OutputShape {
-        let row_numbers = BTreeSet::new();
-        let mut shape =
-            OutputShape { views, links: Vec::new(), steady_times: Vec::new(), row_numbers, runs }
-                .with_links(outputs);
+        let unlinked = OutputShape {
+            views,
+            links: Vec::new(),
+            possible_links: Vec::new(),
+            steady_times: Vec::new(),
+            row_numbers: BTreeSet::new(),
+            runs,
+        };
+        let mut shape = unlinked.with_links(outputs);
         for (number, output) in outputs.iter().enumerate() {
             let Ok(view) = &shape.views[number] else { continue };
             let is_linked = |column: &str| {
@@ -59,8 +66,10 @@ impl OutputShape {
 
     fn with_links(mut self, outputs: &[Output]) -> OutputShape {
         let states = &self.runs.each_ref().map(|run| self.state_of(run));
-        let evidence = LinkEvidence { outputs, states, row_numbers: &self.row_numbers };
+        let evidence =
+            LinkEvidence { outputs, states, row_numbers: &self.row_numbers, is_certain: true };
         self.links = evidence.links();
+        self.possible_links = LinkEvidence { is_certain: false, ..evidence }.links();
         let is_steady = |slot: &&RowSlot| links::is_steady(slot, &states[1], &states[0]);
         self.steady_times = states[0].times.keys().filter(is_steady).cloned().collect();
         self
@@ -85,10 +94,7 @@ impl OutputShape {
                 };
                 let points = |column: &str| {
                     known.iter().any(|(other, id)| {
-                        *other != number
-                            && links::is_id(id)
-                            && links::names_output(column, &outputs[*other])
-                            && values(number, column).is_subset(&values(*other, id))
+                        *other != number && values(number, column).is_subset(&values(*other, id))
                     })
                 };
                 let numbering = RowNumbering {

@@ -75,6 +75,9 @@ pub struct RowDifferences {
     pub unexpected: Vec<Row>,
     /// The rows whose generated values are not linked as they should be. They count as wrong.
     pub links: Vec<BrokenLink>,
+    /// The first broken link that is only possible, if all else is right. It counts as no difference,
+    /// and keeps the run from holding.
+    pub doubtful_link: Option<BrokenLink>,
     /// The first row that is right, but in the wrong place. It counts as wrong.
     pub misplaced: Option<MisplacedRow>,
     /// The rows that the output has.

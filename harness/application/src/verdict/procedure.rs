@@ -156,7 +156,8 @@ impl RunComparison<'_> {
     /// |---|---|
     /// | 0 | no certain violation: none that another order or pending work could explain |
     /// | 1 | the fewest violations |
-    /// | 2 | the fewest differences, including those that the guarantees allow |
+    /// | 2 | no doubtful link |
+    /// | 3 | the fewest differences, including those that the guarantees allow |
     ///
     /// Among equals, it is the one that was made first.
     fn choose<'t>(
@@ -168,7 +169,8 @@ impl RunComparison<'_> {
         let mut ranks = Vec::new();
         for trial in &trials.list {
             let violations = self.violations(group, &trial.differences);
-            ranks.push([violations, violations, trial.count()]);
+            let doubts = usize::from(trial.has_doubtful_link());
+            ranks.push([violations, violations, doubts, trial.count()]);
         }
         // Rank 0 can cost reference runs. It changes nothing if there is only one trial, or if a
         // trial has no violation at all.
@@ -219,7 +221,10 @@ impl RunComparison<'_> {
                 || (self.is_end_to_end(*output) && (violates(&strict) || !violates(lenient)));
             let by_resends = strict.count().saturating_sub(lenient.count()) as u64;
             let from_resends = if is_spoilt { 0 } else { by_resends };
-            let differences = if is_strict { strict } else { lenient.clone() };
+            // The same goes for a link that is only possible.
+            let spoilt = strict.doubtful_link.clone().filter(|_| strict.count() == 0);
+            let mut differences = if is_strict { strict } else { lenient.clone() };
+            differences.doubtful_link = differences.doubtful_link.or(spoilt);
             OutputDiff { view: view_of(search, *output), differences, from_resends, doubt: None }
         });
         Ok(compared.collect())

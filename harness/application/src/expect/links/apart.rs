@@ -1,7 +1,8 @@
 //! Random ids that belong to different links are never equal without faults. If a run has one id in
 //! two links, the program has put it in the wrong place, as a secret token in a public address.
 
-use super::{ValueLink, is_of_attempt};
+use super::ValueLink;
+use crate::guesses::NameGuess;
 use crate::rows::differences::BrokenLink;
 use crate::rows::state::{OutputState, RowSlot};
 use crate::rows::wording;
@@ -49,7 +50,8 @@ fn joints<'a>(links: &[&'a ValueLink], state: &'a OutputState) -> Vec<(Cell<'a>,
     let mut first_cells: BTreeMap<&String, Cell> = BTreeMap::new();
     let mut joints = Vec::new();
     for (link, own) in links.iter().enumerate() {
-        for slot in own.slots.iter().filter(|slot| !is_of_attempt(&slot.column)) {
+        let counts = |slot: &&RowSlot| !own.is_certain || !NameGuess::AttemptId.fits(&slot.column);
+        for slot in own.slots.iter().filter(counts) {
             for (value, row) in state.values_in(slot).iter().filter(|(value, _)| is_random(value)) {
                 let cell = Cell { link, slot, row };
                 let first = *first_cells.entry(value).or_insert(cell);

@@ -8,7 +8,8 @@
 //! | is in any other row | no |
 //! | is only in further copies, as the fresh id of a retry | yes, unless it is a message's key, or points at a missing row |
 
-use super::{Occurrence, Profile, ValueLink, identifies_message, is_id, names_output};
+use super::{Occurrence, Profile, ValueLink, identifies_message};
+use crate::guesses::{is_id, names_output};
 use crate::rows::differences::BrokenLink;
 use crate::rows::state::{OutputState, RowSlot};
 use crate::rows::wording;
@@ -70,13 +71,14 @@ impl Check<'_> {
         })
     }
 
-    /// The slot whose rows a slot points at, as far as their names tell.
+    /// The slot whose rows a slot points at. In a certain link, their names must say so.
     fn target_of(&self, slot: &RowSlot) -> Option<&RowSlot> {
         let mut others = self.link.owners.iter().filter(|owner| owner.output != slot.output);
         let is_own_id = is_id(&slot.column) || is_call_number(slot);
         others.find(|owner| {
-            !is_own_id
-                && (is_id(&owner.column) || names_output(&slot.column, &self.outputs[owner.output]))
+            let is_named = is_id(&owner.column)
+                || names_output(&slot.column, &self.outputs[owner.output].name);
+            !is_own_id && (is_named || !self.link.is_certain)
         })
     }
 

@@ -11,6 +11,9 @@
 //!                                       e5…: shipment 2
 //! ```
 //!
+//! Each link is looked for twice. A *certain* one also fits the names of its columns, and breaks a run.
+//! A *possible* one is found without regard to names, and can only make a run inconclusive.
+//!
 //! | module | contents |
 //! |---|---|
 //! | this file | finds the links in runs without faults |
@@ -28,29 +31,11 @@ pub use apart::joined_links;
 pub use sizes::outgrown_numbers;
 pub use times::{colliding_times, is_steady, moved_times};
 
+use crate::guesses::{NameGuess, is_id, names_output};
 use crate::rows::state::{OutputState, RowSlot};
-use aftermath_core::application::lists::INHERITED;
 use aftermath_core::application::{Output, Row, Source, counted};
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
-
-/// A column with one of these words in its name has the id of one attempt or one round of work.
-/// After a crash, two rows of an input rightly have different ones, and two inputs the same.
-const ATTEMPT_WORDS: &[&str] = &[
-    "attempt",
-    "batch",
-    "claim",
-    "correlation",
-    "lease",
-    "lock",
-    "request",
-    "run",
-    "session",
-    "span",
-    "trace",
-    "traceparent",
-    "worker",
-];
 
 /// Slots that share their values.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -59,6 +44,8 @@ pub struct ValueLink {
     /// Those in which each row has a value of its own. There is at least one, so the id of a process
     /// is no link.
     owners: BTreeSet<RowSlot>,
+    /// Whether the names of its columns were heeded.
+    is_certain: bool,
 }
 
 /// A row that has a value, with the slot of that value.
@@ -90,8 +77,10 @@ pub struct LinkEvidence<'a> {
     /// The states of the two main reference runs.
     pub states: &'a [OutputState; 2],
     /// The columns that number their rows, with their outputs. All of them count from 1, so their
-    /// values prove nothing, and only their names can link them.
+    /// values prove nothing, and only their names can make a link certain.
     pub row_numbers: &'a BTreeSet<(usize, String)>,
+    /// Whether the certain links are wanted, or all that are possible.
+    pub is_certain: bool,
 }
 
 impl LinkEvidence<'_> {
@@ -99,7 +88,11 @@ impl LinkEvidence<'_> {
         let slots: Vec<&RowSlot> = self.states[0].values.keys().collect();
         let owners: BTreeSet<RowSlot> =
             slots.iter().copied().filter(|slot| self.is_unique(slot)).cloned().collect();
-        let link_of = |slots: BTreeSet<RowSlot>| ValueLink { owners: &slots & &owners, slots };
+        let link_of = |slots: BTreeSet<RowSlot>| ValueLink {
+            owners: &slots & &owners,
+            slots,
+            is_certain: self.is_certain,
+        };
         let is_kept = |link: &ValueLink| link.is_kept(&self.states[0], &self.states[1]);
         let mut groups: Vec<BTreeSet<RowSlot>> = Vec::new();
         for owner in &owners {
@@ -133,8 +126,12 @@ impl LinkEvidence<'_> {
     fn stays_unique(&self, slot: &RowSlot) -> bool {
         let is_number = |(value, _): &(String, Rc<Row>)| value.parse::<i64>().is_ok();
         let is_random_id =
-            !self.states[0].values_in(slot).iter().all(is_number) && !is_of_attempt(&slot.column);
+            !self.states[0].values_in(slot).iter().all(is_number) && !self.is_of_attempt(slot);
         is_random_id || identifies_message(slot, self.outputs)
+    }
+
+    fn is_of_attempt(&self, slot: &RowSlot) -> bool {
+        self.is_certain && NameGuess::AttemptId.fits(&slot.column)
     }
 
     fn may_point_at(&self, slot: &RowSlot, owner: &RowSlot) -> bool {
@@ -142,9 +139,14 @@ impl LinkEvidence<'_> {
             |slot: &RowSlot| self.row_numbers.contains(&(slot.output, slot.column.clone()));
         let is_independent = |slot: &RowSlot| self.outputs[slot.output].is_independent;
         let is_allowed = if is_row_number(slot) || is_row_number(owner) {
-            is_id(&owner.column) && names_output(&slot.column, &self.outputs[owner.output])
+            if self.is_certain {
+                is_id(&owner.column) && names_output(&slot.column, &self.outputs[owner.output].name)
+            } else {
+                // The ids of any two tables that get one row for each input are equal.
+                is_row_number(slot) && is_row_number(owner) && !is_id(&slot.column)
+            }
         } else {
-            !(is_of_attempt(&slot.column) && is_of_attempt(&owner.column))
+            !(self.is_of_attempt(slot) && self.is_of_attempt(owner))
         };
         is_allowed
             && slot != owner
@@ -166,34 +168,4 @@ fn identifies_message(slot: &RowSlot, outputs: &[Output]) -> bool {
 
 fn distinct_values<'a>(state: &'a OutputState, slot: &RowSlot) -> BTreeSet<&'a String> {
     state.values_in(slot).iter().map(|(value, _)| value).collect()
-}
-
-/// The words of the last part of a column's name, in small letters: "order" and "id" for
-/// `payload.orderId`.
-fn words_of(column: &str) -> Vec<String> {
-    let name = column.trim_start_matches(INHERITED).rsplit('.').next().unwrap_or_default();
-    crate::rows::wording::words_in(name)
-}
-
-fn is_of_attempt(column: &str) -> bool {
-    let starts_word = |word: &String| {
-        let stem = word.trim_end_matches("id").trim_end_matches("ed");
-        ATTEMPT_WORDS.contains(&stem)
-    };
-    words_of(column).iter().any(starts_word)
-}
-
-/// Whether a column is the id of its own row, by its name.
-pub fn is_id(column: &str) -> bool {
-    matches!(&words_of(column).concat()[..], "id" | "rowid" | "uuid")
-}
-
-/// Whether a column is named after an output, as `order` and `order_id` are after `orders`.
-pub fn names_output(column: &str, output: &Output) -> bool {
-    let name = words_of(column).concat();
-    let stem = name.strip_suffix("uuid").or(name.strip_suffix("id")).unwrap_or(&name);
-    let table = crate::rows::wording::words_in(&output.name).concat();
-    let plurals = [stem.to_string(), format!("{stem}s"), format!("{stem}es")];
-    let in_ies = stem.strip_suffix('y').map(|stem| format!("{stem}ies"));
-    !stem.is_empty() && plurals.into_iter().chain(in_ies).any(|plural| table.ends_with(&plural))
 }
