@@ -1,7 +1,7 @@
 //! A cluster of real processes as a scenario describes it. Commands are scripts for `sh -e`, and
 //! get every value through their environment.
 
-use crate::application::{Application, ApplicationPlan, CLIENT_SCRIPT};
+use crate::application::{Application, ApplicationPlan, CLIENT_SCRIPT, readers};
 use crate::capabilities::Capabilities;
 use crate::computing::Computing;
 use crate::faults::FaultSettings;
@@ -245,10 +245,11 @@ impl ClusterSpec {
     pub fn for_plan(&self, plan: Option<&ApplicationPlan>) -> Cow<'_, ClusterSpec> {
         let mut spec = Cow::Borrowed(self);
         if let Some(plan) = plan.filter(|plan| !plan.discovered.is_empty()) {
-            let ClusterSpec { application, client, .. } = spec.to_mut();
-            let application = application.as_mut().expect("only an application has such a plan");
+            let spec = spec.to_mut();
+            let application = spec.application.as_mut().expect("it is the plan of an application");
             application.outputs.clone_from(&plan.discovered);
-            client.count = application.clients();
+            spec.client.count =
+                1 + readers::client_of_each(spec).into_iter().max().unwrap_or(0) as u32;
         }
         spec
     }

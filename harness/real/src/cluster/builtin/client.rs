@@ -1,11 +1,11 @@
 //! The client of an application. It speaks the ordinary client protocol to the controller, which
 //! decides what is sent and read when.
 
+use super::description;
 use super::requests::{Delivery, NewRows, Polled, Request, TIMEOUT};
-use super::{description, readers};
 use crate::cluster::client::answer::GREETING;
 use aftermath_connectors::{Connector, Skips, for_input, for_output, inventory, to_server};
-use aftermath_core::application::{Application, Row, Source, View, counted};
+use aftermath_core::application::{Application, Row, Source, View, counted, readers};
 use aftermath_core::cluster::ClusterSpec;
 use aftermath_core::servers::{Holdings, Protocol, Server};
 use serde::Deserialize;

@@ -8,12 +8,10 @@
 //! |---|---|
 //! | `client` | sends inputs, reads outputs, and asks servers what they hold |
 //! | `server` | the readiness probe and the set-up of a server, and the stand-in |
-//! | `readers` | which outputs are read together |
 //! | `requests` | what the controller asks of the client, and what it gets back |
 //! | `description` | the file from which these programs learn about the cluster |
 
 pub mod client;
 pub mod description;
-pub mod readers;
 pub mod requests;
 pub mod server;

@@ -2,7 +2,7 @@
 //! processes is started yet.
 
 use super::fence;
-use crate::cluster::builtin::{description, readers};
+use crate::cluster::builtin::description;
 use crate::cluster::client::Client;
 use crate::cluster::client::answer::Answers;
 use crate::cluster::faults::{self, Needs};
@@ -18,7 +18,7 @@ use crate::cluster::run::{ClientSlot, Progress, Run};
 use crate::cluster::sandbox::{NO_VETH, layout, trust};
 use crate::cluster::threads::{Lock, in_parallel};
 use aftermath_connectors::open_input_file;
-use aftermath_core::application::Destination;
+use aftermath_core::application::{Destination, readers};
 use aftermath_core::check::Generator;
 use aftermath_core::cluster::ClusterSpec;
 use aftermath_core::hosts::InjectedFault;
@@ -77,14 +77,14 @@ pub fn build(spec: &ClusterSpec, plan: WorkloadPlan) -> io::Result<Run> {
 /// The first client sends the inputs, and each output has one of the others. Outputs that are read
 /// together use only the first of theirs, unless a fault names a reader.
 fn readers_of(spec: &ClusterSpec, plan: &WorkloadPlan) -> Vec<usize> {
-    let firsts = readers::first_of_each(spec);
-    let own = 1..=firsts.len();
+    let shared = readers::client_of_each(spec);
+    let own = 1..=shared.len();
     let is_reader = |word: &str| own.clone().any(|client| client_name(client) == word);
     let mut places = plan.faults.iter().map(|fault| faults::planned_place(&fault.place));
     if places.any(|place| place.split([' ', ',']).any(is_reader)) {
         return own.collect();
     }
-    firsts.into_iter().map(|first| first + 1).collect()
+    shared
 }
 
 /// Creates the files to which inputs append, so that a program can open them when it starts.

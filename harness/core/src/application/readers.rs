@@ -2,10 +2,12 @@
 //!
 //! The tables of one SQLite file share one copy of it, and those of a PostgreSQL database share one
 //! connection. MySQL cannot be told not to wait for a locked table, which would delay all the others.
+//! Discovered files and keys share a reader too, because an application may have many groups of them.
 
-use aftermath_core::application::{Output, Source};
-use aftermath_core::cluster::ClusterSpec;
-use aftermath_core::servers::Protocol;
+use super::{Output, Source};
+use crate::cluster::ClusterSpec;
+use crate::servers::Protocol;
+use std::collections::BTreeSet;
 
 /// For each output, the first one that is read together with it, which may be itself.
 pub fn first_of_each(spec: &ClusterSpec) -> Vec<usize> {
@@ -16,7 +18,24 @@ pub fn first_of_each(spec: &ClusterSpec) -> Vec<usize> {
     outputs.iter().enumerate().map(first_of).collect()
 }
 
+/// For each output, the number of its reader among the clients, the first of which sends the inputs.
+/// Each written output has a client of its own, which a fault can name, even if it does not use it.
+pub fn client_of_each(spec: &ClusterSpec) -> Vec<usize> {
+    let mut outputs = spec.application.iter().flat_map(|application| &application.outputs);
+    let is_discovered = outputs.any(|output| output.is_discovered);
+    let firsts = first_of_each(spec);
+    let used = BTreeSet::from_iter(firsts.iter().copied());
+    let number_of =
+        |first: &usize| if is_discovered { used.range(..first).count() } else { *first };
+    firsts.iter().map(|first| 1 + number_of(first)).collect()
+}
+
 fn can_share(spec: &ClusterSpec, one: &Output, other: &Output) -> bool {
+    if let (Source::Files(_), Source::Files(_)) | (Source::Keys(_), Source::Keys(_)) =
+        (&one.source, &other.source)
+    {
+        return one.is_discovered && one.nodes == other.nodes;
+    }
     let protocol = one.nodes.first().and_then(|node| spec.server_at(node)?.protocol);
     let has_same_database = match (&one.source, &other.source) {
         (Source::Sqlite { file, .. }, Source::Sqlite { file: other, .. }) => file == other,
