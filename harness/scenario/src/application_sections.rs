@@ -1,4 +1,5 @@
-//! The tables `[servers]`, `[inputs]` and `[outputs]`. They work like those of [`super::sections`].
+//! The tables `[servers]`, `[inputs]`, `[outputs]` and `[discovered]`. They work like those of
+//! [`super::sections`].
 
 use crate::values::{Positive, Span};
 use crate::workload_sections::Vars;
@@ -252,6 +253,35 @@ pub struct OutputTable {
     /// The time between two reads. Default: 50 ms, or 500 ms for a `command`, and at least 0.5 ms for
     /// each row.
     pub every: Option<Positive>,
+}
+
+/// `false`, which leaves a place out, or a table that adjusts its output.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+#[serde(untagged)]
+#[schemars(inline)]
+pub enum DiscoveredEntry {
+    IsWatched(bool),
+    Table(DiscoveredTable),
+}
+
+#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(default)]
+pub struct DiscoveredTable {
+    /// The columns that identify a row.
+    #[schemars(extend("uniqueItems" = true))]
+    pub key: Vec<String>,
+    /// The columns that are not compared.
+    #[schemars(extend("uniqueItems" = true))]
+    pub ignore: Vec<String>,
+    /// The guarantee that the application claims for this output. Default: a lost row breaks a run,
+    /// and a repeated one makes it inconclusive.
+    pub guarantee: Option<Claims>,
+    /// Whether the guarantee also covers the inputs that had to be sent again.
+    pub end_to_end: bool,
+    /// Whether values that depend on the order of the inputs must also match the reference run.
+    pub ordered: bool,
+    /// Whether an input with an unknown outcome may take effect here and not in the other outputs.
+    pub independent: bool,
 }
 
 /// A text, or a table that is sent as JSON.

@@ -248,7 +248,7 @@ pub fn table_of_keys(schema: &Schema) -> String {
             "needs" => format!("| `[needs]` | {} | PROGRAM = a hint |\n", table.doc),
             "nodes" => row("[[nodes]]", &table.doc, "nodes.N"),
             "action" => row("[[action]]", &table.doc, "action.N"),
-            "servers" | "inputs" | "outputs" => {
+            "servers" | "inputs" | "outputs" | "discovered" => {
                 row(&format!("[{path}.NAME]"), &table.doc, &format!("{path}.NAME"))
             }
             "faults" => row("[faults.swarm]", &table.doc, "faults.swarm"),

@@ -20,7 +20,7 @@ const CLUSTER_KEYS: &[&str] = &[
 ];
 
 /// The tables of clusters with servers, and of applications.
-pub const APPLICATION_KEYS: &[&str] = &["servers", "inputs", "outputs"];
+pub const APPLICATION_KEYS: &[&str] = &["servers", "inputs", "outputs", "discovered"];
 
 /// Rejects the keys of clusters and workloads in a file about strategies.
 pub fn reject_workload(settings: &Settings) {
@@ -52,7 +52,7 @@ pub fn misplaced(key: &str, subject: impl fmt::Display) -> Option<Problem> {
             "remove it: simulated runs are always deterministic, and real engines never are",
         ),
         "inputs" => ("applications", "did you mean `input`?"),
-        "outputs" => ("applications", "remove it: the outputs are known without it"),
+        "outputs" | "discovered" => ("applications", "remove it: the outputs are known without it"),
         _ if key == "servers" || CLUSTER_KEYS.contains(&key) => {
             ("clusters", "remove it, or add [[nodes]]")
         }

@@ -4,7 +4,7 @@
 
 pub use aftermath_input::{Malformed, TUPLES_MAX};
 
-use crate::application_sections::{InputTable, OutputTable, ServerEntry};
+use crate::application_sections::{DiscoveredEntry, InputTable, OutputTable, ServerEntry};
 use crate::expect::Expect;
 use crate::fault_table::FaultConfig;
 use crate::real_job::RealJob;
@@ -143,6 +143,9 @@ pub struct Run {
     /// The rows that an application produces, which are compared with those of a run without faults:
     /// one table for each output.
     pub outputs: BTreeMap<String, OutputTable>,
+    /// The places that the inputs of an application change, by the names that a result gives them.
+    /// `false` says that a place has no data, and a table adjusts a discovered output.
+    pub discovered: BTreeMap<String, DiscoveredEntry>,
     /// The client program of a cluster.
     pub client: Option<Client>,
     /// Administrative actions that may run on a cluster at any time, such as compaction: one table

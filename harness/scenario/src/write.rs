@@ -237,8 +237,12 @@ pub(super) fn service_keys(
         let after = Time::<0>(load.after_ns);
         keys.insert("workload".to_string(), json!({ "length": length, "after": after }));
     }
-    let tables =
-        [("servers", &source.servers), ("inputs", &source.inputs), ("outputs", &source.outputs)];
+    let tables = [
+        ("servers", &source.servers),
+        ("inputs", &source.inputs),
+        ("outputs", &source.outputs),
+        ("discovered", &source.discovered),
+    ];
     for (name, table) in tables.into_iter().filter(|(_, table)| !table.is_empty()) {
         keys.insert(name.to_string(), Value::Object(table.clone()));
     }

@@ -2,10 +2,11 @@
 
 use super::stores;
 use crate::rows::wording;
-use aftermath_core::application::{Channel, Output, Source};
+use aftermath_core::application::{Adjustment, Application, Channel, Compare, Output, Source};
 use aftermath_core::claims::Claims;
 use aftermath_core::cluster::HOSTS_MAX;
 use aftermath_core::workload::Recorded;
+use aftermath_record::words::list;
 
 /// The longest name of a discovered output, before the number that may tell it from another.
 const NAME_MAX: usize = 40;
@@ -14,16 +15,18 @@ const NAME_MAX: usize = 40;
 ///
 /// # Errors
 /// Says so if that is nothing.
-pub fn outputs(discovery: &Recorded) -> Result<Vec<Output>, String> {
+pub fn outputs(application: &Application, discovery: &Recorded) -> Result<Vec<Output>, String> {
     let changed = stores::changed(&discovery.application);
     let mut outputs: Vec<Output> = Vec::new();
     // One client sends the inputs, and each output has another.
     let with_data = changed.filter(|store| store.size > 0 && stores::has_data(store));
     for store in with_data.take(HOSTS_MAX as usize - 1) {
         let name = free_name(&store.name, &outputs);
-        let output = Output::new(&name, &store.nodes, store.source.clone());
-        outputs.push(Output { claims: Claims::AtLeastOnce, is_discovered: true, ..output });
+        outputs.push(Output::new(&name, &store.nodes, store.source.clone()));
     }
+    let names = Vec::from_iter(outputs.iter().map(|output| output.name.clone()));
+    check_adjustments(application, &names)?;
+    let outputs = Vec::from_iter(outputs.into_iter().filter_map(|it| adjusted(application, it)));
     if let Some(place) = discovery.application.unlisted.first() {
         return Err(format!("cannot discover the outputs of {place}\n  Write them in [outputs]."));
     }
@@ -47,6 +50,39 @@ pub fn outputs(discovery: &Recorded) -> Result<Vec<Output>, String> {
         ));
     }
     Ok(outputs)
+}
+
+/// Fails if `[discovered]` adjusts an output that has none of these names. To drop such a place does
+/// no harm, and other cases of the scenario may have it.
+fn check_adjustments(application: &Application, names: &[String]) -> Result<(), String> {
+    let mut entries = application.adjustments.iter();
+    match entries.find(|(name, entry)| entry.is_some() && !names.contains(name)) {
+        Some((name, _)) if !names.is_empty() => Err(format!(
+            "[discovered] has `{name}`, but the inputs change only {}\n  Correct that name, or \
+             remove its line.",
+            list(names.iter().map(|name| format!("`{name}`")).collect())
+        )),
+        _ => Ok(()),
+    }
+}
+
+/// A discovered output as the scenario wants it; `None` if that drops it.
+fn adjusted(application: &Application, output: Output) -> Option<Output> {
+    let entry = application.adjustments.get(&output.name).cloned();
+    let Adjustment { key, ignore, claims, is_end_to_end, is_ordered, is_independent } =
+        entry.unwrap_or(Some(Adjustment::default()))?;
+    Some(Output {
+        compare: if key.is_empty() { Compare::Multiset } else { Compare::Key },
+        key,
+        ignore,
+        claims: claims.unwrap_or(Claims::AtLeastOnce),
+        is_end_to_end,
+        is_ordered,
+        is_independent,
+        is_discovered: true,
+        lacks_guarantee: claims.is_none(),
+        ..output
+    })
 }
 
 /// The name for a store, such as `charges` for "POST /v1/charges".

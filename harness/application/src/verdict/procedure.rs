@@ -79,7 +79,7 @@ impl RunComparison<'_> {
             stated_order::check(self, *number, &chosen.copies, compared)?;
             row_order::check(self, *number, &right, compared);
             row_files::check(self, *number, &right, compared);
-            if self.outputs()[*number].is_discovered {
+            if self.outputs()[*number].lacks_guarantee {
                 discovered::excuse(&self.outputs()[*number], compared);
             }
         }

@@ -53,6 +53,20 @@ pub struct Application {
     pub logins: Vec<Login>,
     /// There are none if they are to be discovered.
     pub outputs: Vec<Output>,
+    /// The entries of `[discovered]`, by the names of their places. `None` drops a place.
+    pub adjustments: BTreeMap<String, Option<Adjustment>>,
+}
+
+/// What a scenario says about one discovered output.
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+pub struct Adjustment {
+    pub key: Vec<String>,
+    pub ignore: Vec<String>,
+    /// With a guarantee, the output is judged like a written one.
+    pub claims: Option<Claims>,
+    pub is_end_to_end: bool,
+    pub is_ordered: bool,
+    pub is_independent: bool,
 }
 
 impl Application {
@@ -173,8 +187,10 @@ pub struct Output {
     pub is_ordered: bool,
     /// Whether a doubtful input may have taken effect more or less often here than in other outputs.
     pub is_independent: bool,
-    /// Whether the scenario does not have it, so that its guarantee is not known.
+    /// Whether the scenario does not have it.
     pub is_discovered: bool,
+    /// Whether it is discovered, and no entry of `[discovered]` gives its guarantee.
+    pub lacks_guarantee: bool,
     /// Patterns with `*` for the tables of an SQLite file that hold no work.
     pub not_pending: Vec<String>,
     /// The time between two reads while the output changes.
@@ -206,6 +222,7 @@ impl Output {
             is_ordered: false,
             is_independent: false,
             is_discovered: false,
+            lacks_guarantee: false,
             not_pending: Vec::new(),
             period_ns: Output::PERIOD_NS,
             has_default_period: true,

@@ -71,6 +71,7 @@ impl<'a> ApplicationKind<'a> {
             && self.spec.computing.is_none()
             && self.spec.archiving.disks.is_none()
             && !self.application.outputs.iter().any(|output| output.is_end_to_end)
+            && !self.application.adjustments.values().flatten().any(|entry| entry.is_end_to_end)
     }
 
     fn run_once(
@@ -113,8 +114,10 @@ impl<'a> ApplicationKind<'a> {
     fn with_outputs(&self, plan: &WorkloadPlan) -> Result<WorkloadPlan, String> {
         let mut plan = plan.clone();
         if self.application.outputs.is_empty() {
-            let outputs =
-                discovered_outputs(&*self.reference(&plan, &ReferenceVariation::Discovery)?)?;
+            let outputs = discovered_outputs(
+                self.application,
+                &*self.reference(&plan, &ReferenceVariation::Discovery)?,
+            )?;
             let own = plan.application.get_or_insert_default();
             own.goals = vec![None; outputs.len()];
             own.discovered = outputs;

@@ -57,6 +57,7 @@ pub struct ClusterSource {
     pub(crate) servers: Map<String, Value>,
     pub(crate) inputs: Map<String, Value>,
     pub(crate) outputs: Map<String, Value>,
+    pub(crate) discovered: Map<String, Value>,
     /// The names of the variables that recipes have added.
     pub(crate) vars_of_recipes: BTreeSet<String>,
     /// The programs and files that recipes have added to the needs.

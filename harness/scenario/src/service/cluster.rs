@@ -74,7 +74,7 @@ pub fn read(reader: &Reader, settings: &Settings) -> Option<ServiceConfig> {
 fn check_tables(settings: &Settings, is_application: bool) {
     let has_nodes = settings.get("nodes").is_some();
     if is_application && !has_nodes {
-        let place = if settings.get("inputs").is_some() { "inputs" } else { "outputs" };
+        let place = application::first_table(settings);
         let help = "add [[nodes]] with the script that starts it: start = \"python3 $HERE/app.py\"";
         settings
             .key_error(place, Problem::new("an application needs a table [[nodes]]").help(help));

@@ -85,7 +85,7 @@ impl Subject {
             Subject::Engine
         } else if has("service") {
             Subject::Service
-        } else if settings.mentions("inputs") || settings.mentions("outputs") {
+        } else if ["inputs", "outputs", "discovered"].iter().any(|key| settings.mentions(key)) {
             Subject::Application
         } else {
             Subject::Cluster

@@ -23,6 +23,7 @@ pub const KEYS: &[&str] = &[
     "servers",
     "inputs",
     "outputs",
+    "discovered",
     "client",
     "action",
     "vars",

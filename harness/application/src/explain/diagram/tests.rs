@@ -28,6 +28,7 @@ fn application() -> Application {
         messages: vec![message(1), message(2)],
         logins: Vec::new(),
         outputs: vec![Output::new("charges", &["bank1".into()], Source::Calls("POST /pay".into()))],
+        ..Application::default()
     }
 }
 

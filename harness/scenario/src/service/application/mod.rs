@@ -8,12 +8,14 @@
 //! | `flows` | an input with several requests, or with a login |
 //! | `blanks` | the placeholders of those, such as `{reply.id}` |
 //! | `outputs` | an output |
+//! | `discovered` | the changes to discovered outputs |
 //! | `places` | the server or the URL that an input or an output names |
 //! | `redelivery` | the place of the fault `redelivery` |
 //! | `rows` | the rows of an input, generated or from a file |
 //! | `template` | placeholders such as `{n}` |
 
 mod blanks;
+mod discovered;
 mod flows;
 mod inputs;
 mod messages;
@@ -122,7 +124,9 @@ pub fn read(
         settings.key_error("outputs", problem.help("read several tables with one query"));
         return None;
     }
+    let adjustments = discovered::read(settings, !outputs.is_empty(), source);
     application.outputs = outputs.into_iter().collect::<Option<_>>()?;
+    application.adjustments = adjustments?;
     if !are_inputs_valid {
         return None;
     }
@@ -158,6 +162,11 @@ fn entries<'a>(settings: &'a Settings<'a>, table: &str) -> Vec<Option<Entry<'a>>
     entries
 }
 
+/// The table at which an error about the application as a whole is reported.
+pub fn first_table(settings: &Settings) -> &'static str {
+    ["inputs", "discovered"].into_iter().find(|it| settings.get(it).is_some()).unwrap_or("outputs")
+}
+
 fn report_missing_input(settings: &Settings) {
     let in_file = &settings.document.value;
     let is_malformed = settings.get("inputs").is_some_and(Value::is_null)
@@ -167,7 +176,7 @@ fn report_missing_input(settings: &Settings) {
         return;
     }
     let problem = Problem::new("an application needs at least one input");
-    let place = if settings.get("inputs").is_some() { "inputs" } else { "outputs" };
+    let place = first_table(settings);
     let help = "add [inputs.NAME] with, say, http = \"POST http://api:8000/orders\"";
     settings.key_error(place, problem.help(help));
 }

@@ -41,6 +41,7 @@ pub fn read(entry: &Entry, spec: &ClusterSpec) -> Option<Output> {
         is_ordered: table.ordered,
         is_independent: table.independent,
         is_discovered: false,
+        lacks_guarantee: false,
         not_pending: table.not_pending,
         has_default_period: table.every.is_none(),
         period_ns: table.every.map_or(default_period_ns, Positive::ns),
