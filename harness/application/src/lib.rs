@@ -31,7 +31,8 @@ mod rows;
 pub mod targets;
 mod verdict;
 
-pub use expect::discovery::outputs as discovered_outputs;
+pub use expect::discovery::discover;
 pub use expect::expectation::ExpectedOutputs;
+pub use expect::programs::recognised_servers;
 pub use plan::references::ReferenceRuns;
 pub use verdict::{ApplicationRun, record};

@@ -17,8 +17,19 @@ pub struct Context {
     pub nodes_folder: PathBuf,
     /// The folder that scripts know as `$RUN`.
     pub shared_folder: PathBuf,
+    /// The other places in which the nodes write files.
+    pub mounts: Vec<Mount>,
     /// The longest wait for a connection, a reply or a command.
     pub timeout: Duration,
+}
+
+/// A folder with the files that a node has written below an absolute path.
+#[derive(Clone, Debug)]
+pub struct Mount {
+    pub node: String,
+    /// That path, with a slash at its end.
+    pub target: String,
+    pub folder: PathBuf,
 }
 
 /// Why a message was not acknowledged. Each text says what the other side did.

@@ -4,6 +4,7 @@
 //! A poll leaves that row out, because every such file is incomplete while it is being written.
 
 use crate::connector::{Connector, Context, cannot_show};
+use crate::file_contents::read_contents;
 use crate::file_rows::{FileRows, read_file};
 use crate::pattern;
 use aftermath_core::application::cells::{FILE, TORN};
@@ -21,28 +22,42 @@ pub struct Files {
     nodes: Vec<String>,
     /// The columns that the output names.
     named: Vec<String>,
+    is_discovered: bool,
     context: Context,
 }
 
 impl Files {
     pub fn new(output: &Output, context: &Context) -> Files {
         let named = [&output.key[..], &output.ignore].concat();
-        Files { nodes: output.nodes.clone(), named, context: context.clone() }
+        let is_discovered = output.is_discovered;
+        Files { nodes: output.nodes.clone(), named, is_discovered, context: context.clone() }
+    }
+
+    /// The folders in which the nodes write, each with the start of the paths that they know its files
+    /// by. Only a discovered output can have an absolute path.
+    pub fn folders(&self) -> Vec<(String, PathBuf)> {
+        let Context { nodes_folder, shared_folder, mounts, .. } = &self.context;
+        let mut folders = Vec::new();
+        for node in &self.nodes {
+            folders.push((String::new(), nodes_folder.join(node)));
+            let own = mounts.iter().filter(|mount| mount.node == *node);
+            folders.extend(own.map(|mount| (mount.target.clone(), mount.folder.clone())));
+        }
+        folders.push((SHARED_PREFIX.to_string(), shared_folder.clone()));
+        folders
     }
 
     /// The files that match a pattern, sorted by their paths.
     pub fn matching(&self, pattern: &str) -> io::Result<Vec<PathBuf>> {
-        let (folders, relative) = match pattern.strip_prefix(SHARED_PREFIX) {
-            Some(relative) => (vec![self.context.shared_folder.clone()], relative),
-            None => {
-                let folders = self.nodes.iter().map(|node| self.context.nodes_folder.join(node));
-                (folders.collect(), pattern)
-            }
-        };
-        let parts: Vec<&str> = relative.split('/').filter(|part| !part.is_empty()).collect();
+        let is_of_node = !pattern.starts_with('/') && !pattern.starts_with(SHARED_PREFIX);
         let mut found = BTreeSet::new();
-        for folder in folders {
-            find(&folder, &parts, &mut found)?;
+        for (start, folder) in self.folders() {
+            if let Some(relative) = pattern.strip_prefix(&start)
+                && start.is_empty() == is_of_node
+            {
+                let parts: Vec<&str> = relative.split('/').filter(|it| !it.is_empty()).collect();
+                find(&folder, &parts, &mut found)?;
+            }
         }
         Ok(found.into_iter().collect())
     }
@@ -53,6 +68,11 @@ impl Files {
         };
         let (mut all, mut torn) = (Vec::new(), Vec::new());
         for path in self.matching(pattern)? {
+            if self.is_discovered {
+                let rows = read_contents(&path, &self.shown(&path));
+                all.extend(rows.map_err(|error| unreadable(&path, error))?);
+                continue;
+            }
             let FileRows { mut rows, damage } =
                 read_file(&path, &self.named).map_err(|error| unreadable(&path, error))?;
             if pattern.contains('*') {
@@ -68,6 +88,14 @@ impl Files {
             }
         }
         Ok((all, torn))
+    }
+
+    /// The path by which a program knows a file.
+    fn shown(&self, path: &Path) -> String {
+        let below = |(start, folder): (String, PathBuf)| {
+            Some(format!("{start}{}", path.strip_prefix(folder).ok()?.display()))
+        };
+        self.folders().into_iter().find_map(below).unwrap_or_else(|| path.display().to_string())
     }
 
     /// The path of a file within the folder of its node, or within the shared one.

@@ -1,19 +1,20 @@
 //! Lists all stores of an application, and says which of them its inputs and outputs name.
 
 use crate::connector::{Connector, Context};
-use crate::files::{Files, SHARED_PREFIX};
-use crate::pattern;
+use crate::file_contents::read_contents;
+use crate::files::{Files, SHARED_PREFIX, unreadable};
 use crate::sql::postgres::split_database;
 use crate::sql::sqlite::Sqlite;
-use aftermath_core::application::{Application, Destination, Inventory, Output, Source, Store};
+use crate::{libraries, pattern};
+use aftermath_core::application::{
+    Application, Destination, Input, Inventory, Output, Source, Store,
+};
 use aftermath_core::cluster::ClusterSpec;
 use aftermath_core::ids;
-use std::fs::File;
-use std::io::Read;
-use std::path::Path;
-
-/// The most files of one folder that are looked at.
-const FILES_MAX: usize = 2_000;
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs::{self, File};
+use std::io::{self, ErrorKind, Read};
+use std::path::{Path, PathBuf};
 
 const SQLITE_MAGIC: &[u8; 16] = b"SQLite format 3\0";
 
@@ -24,30 +25,43 @@ pub fn inventory(
     servers: &mut [(String, Box<dyn Connector>)],
     context: &Context,
 ) -> Inventory {
-    let mut all = Vec::new();
+    let mut all = Stores::default();
     let mut failures = Vec::new();
+    // Several roles may mount one folder, and all have the shared one.
+    let mut seen = BTreeSet::from([context.shared_folder.clone()]);
     for role in &spec.roles {
         let nodes = spec.expand(&role.name);
         let mut stores = Vec::new();
         for (_, connector) in servers.iter_mut().filter(|(node, _)| nodes.contains(node)) {
             stores.extend(listed(&mut **connector, &role.name, &mut failures));
         }
-        if role.server.is_none() {
-            stores = in_folders(&nodes, "", context, &mut failures);
+        if nodes.iter().all(|node| spec.any_server_at(node).is_none()) {
+            let output = Output::new("files", &nodes, Source::Files(String::new()));
+            let mut folders = Files::new(&output, context).folders();
+            folders.retain(|(_, folder)| seen.insert(folder.clone()));
+            stores = in_folders(&output, &folders, context, &mut failures);
         }
         for store in stores {
             add(&mut all, Store { on: role.name.clone(), nodes: nodes.clone(), ..store });
         }
     }
-    for store in in_folders(&[], SHARED_PREFIX, context, &mut failures) {
+    let shared = [(SHARED_PREFIX.to_string(), context.shared_folder.clone())];
+    let output = Output::new("files", &[], Source::Files(String::new()));
+    for store in in_folders(&output, &shared, context, &mut failures) {
         add(&mut all, store);
     }
+    let mut all = all.list;
     for store in &mut all {
         let outputs = application.outputs.iter().enumerate();
         store.readers =
             outputs.filter(|(_, output)| reads(output, store)).map(|(at, _)| at).collect();
         store.is_input = is_input(application, store);
-        store.is_transit |= store.is_input && matches!(store.source, Source::Channel(_));
+        let is_appended_to = |input: &Input| {
+            matches!((&input.destination, &store.source),
+                (Destination::File(file), Source::Files(own)) if ids::without_ids(file) == *own)
+        };
+        store.is_transit |= (store.is_input && matches!(store.source, Source::Channel(_)))
+            || application.inputs.iter().any(is_appended_to);
     }
     Inventory { stores: all, failures }
 }
@@ -59,50 +73,81 @@ fn listed(connector: &mut dyn Connector, place: &str, failures: &mut Vec<String>
     })
 }
 
+/// Stores in the order in which they were found.
+#[derive(Default)]
+struct Stores {
+    list: Vec<Store>,
+    /// Their indices, by their roles and names.
+    places: BTreeMap<(String, String), Vec<usize>>,
+}
+
 /// Adds a store to a list. Those of one name, such as a file on each node of a role, become one.
-fn add(all: &mut Vec<Store>, store: Store) {
-    let is_same = |other: &&mut Store| other.on == store.on && other.source == store.source;
-    let Some(known) = all.iter_mut().find(is_same) else { return all.push(store) };
-    known.size += store.size;
-    for (column, digest) in store.digests {
-        let sum = known.digests.entry(column).or_default();
-        *sum = sum.wrapping_add(digest);
+fn add(all: &mut Stores, store: Store) {
+    let places = all.places.entry((store.on.clone(), store.name.clone())).or_default();
+    match places.iter().find(|place| all.list[**place].source == store.source) {
+        Some(place) => all.list[*place].add(&store),
+        None => {
+            places.push(all.list.len());
+            all.list.push(store);
+        }
     }
 }
 
-/// The tables of the SQLite files in the folders of some nodes or in the shared one, and the other
+/// The tables of the SQLite files in some of the [folders](Files::folders) of an output, and the other
 /// files there.
 fn in_folders(
-    nodes: &[String],
-    prefix: &str,
+    output: &Output,
+    folders: &[(String, PathBuf)],
     context: &Context,
     failures: &mut Vec<String>,
 ) -> Vec<Store> {
-    let output = Output::new("files", nodes, Source::Files(String::new()));
-    let paths = Files::new(&output, context).matching(&format!("{prefix}**")).unwrap_or_default();
-    let mut stores = Vec::new();
-    let mut databases = Vec::new();
-    for path in paths.iter().take(FILES_MAX) {
-        let mut folders = nodes.iter().map(|node| context.nodes_folder.join(node));
-        let relative = folders.find_map(|folder| path.strip_prefix(folder).ok());
-        let Some(relative) = relative.or(path.strip_prefix(&context.shared_folder).ok()) else {
-            continue;
-        };
-        let name = format!("{prefix}{}", relative.display());
-        if is_sqlite(path) {
-            databases.push(name);
-        } else if !["-wal", "-shm", "-journal"].iter().any(|ending| name.ends_with(ending)) {
-            let name = ids::without_ids(&name);
-            let size = path.metadata().map_or(0, |metadata| metadata.len());
-            stores.push(Store::of_size(&name, Source::Files(name.clone()), size));
+    let mut files = Vec::new();
+    for (start, folder) in folders {
+        if let Err(error) = list_files(folder, start, &mut files) {
+            failures.push(format!("the files of {} ({error})", output.nodes.join(", ")));
         }
     }
-    databases.sort();
-    databases.dedup();
+    files.sort();
+    let databases = files.iter().filter(|(_, path)| is_sqlite(path));
+    let databases: BTreeSet<&str> = databases.map(|(name, _)| name.as_str()).collect();
+    let is_of_database = |name: &str| {
+        let endings = ["", "-wal", "-shm", "-journal"].into_iter();
+        endings.filter_map(|ending| name.strip_suffix(ending)).any(|it| databases.contains(it))
+    };
+    let mut stores = Vec::new();
+    for (shown, path) in files.iter().filter(|(name, _)| !is_of_database(name)) {
+        let name = ids::without_ids(shown);
+        match read_contents(path, shown) {
+            Ok(rows) => stores.push(Store::of_rows(&name, Source::Files(name.clone()), &rows)),
+            Err(error) if error.kind() == ErrorKind::NotFound => {}
+            Err(error) => failures.push(format!("the file {shown} ({error})")),
+        }
+    }
     for file in databases {
-        stores.extend(listed(&mut Sqlite::new(&output, &file, context), &file, failures));
+        stores.extend(listed(&mut Sqlite::new(output, file, context), file, failures));
     }
     stores
+}
+
+/// Collects the files below a folder, hidden ones too, each with its path as a program knows it.
+fn list_files(folder: &Path, start: &str, files: &mut Vec<(String, PathBuf)>) -> io::Result<()> {
+    let entries = match fs::read_dir(folder) {
+        Err(error) if error.kind() == ErrorKind::NotFound => return Ok(()),
+        entries => entries.map_err(|error| unreadable(folder, error))?,
+    };
+    for entry in entries {
+        let entry = entry?;
+        let name = entry.file_name().to_string_lossy().into_owned();
+        let kind = entry.file_type()?;
+        if libraries::has_file(&name) {
+            continue;
+        } else if kind.is_dir() {
+            list_files(&entry.path(), &format!("{start}{name}/"), files)?;
+        } else if kind.is_file() {
+            files.push((format!("{start}{name}"), entry.path()));
+        }
+    }
+    Ok(())
 }
 
 fn is_sqlite(path: &Path) -> bool {

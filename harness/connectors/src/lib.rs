@@ -18,7 +18,8 @@
 //! | `tls` | the certificates and the encrypted connections of stand-ins |
 //! | `command`, `append`, `files` | scripts, files as inputs, and files as outputs |
 //! | `inventory` | the list of all places that have data |
-//! | `rows`, `file_rows`, `delimited` | how records, files and CSV become rows |
+//! | `libraries` | the places among those that belong to a known library |
+//! | `rows`, `file_rows`, `file_contents`, `delimited` | how records, files and CSV become rows |
 //! | `login` | the arithmetic of logins, and the advice for a refused one |
 //! | `net`, `session` | sockets, and connections that stay open |
 //! | `pattern` | patterns with `*` |
@@ -30,11 +31,13 @@ mod command;
 mod connector;
 mod cookies;
 mod delimited;
+mod file_contents;
 mod file_rows;
 mod files;
 mod http;
 mod inventory;
 mod journal;
+mod libraries;
 mod listeners;
 mod login;
 mod net;
@@ -48,7 +51,7 @@ mod stand_ins;
 pub mod tls;
 
 pub use append::open_input_file;
-pub use connector::{Connector, Context, Reply, SendError, Skips};
+pub use connector::{Connector, Context, Mount, Reply, SendError, Skips};
 pub use cookies::Cookie;
 pub use http::blanks::Known;
 pub use http::errors::{OrderedError, refused_keys};

@@ -1,7 +1,7 @@
 //! A cluster of real processes as a scenario describes it. Commands are scripts for `sh -e`, and
 //! get every value through their environment.
 
-use crate::application::{Application, ApplicationPlan, CLIENT_SCRIPT, readers};
+use crate::application::{Application, ApplicationPlan, CLIENT_SCRIPT, Discovered, readers};
 use crate::capabilities::Capabilities;
 use crate::computing::Computing;
 use crate::faults::FaultSettings;
@@ -244,10 +244,11 @@ impl ClusterSpec {
     /// The cluster of a run with this plan, which may bring outputs of its own.
     pub fn for_plan(&self, plan: Option<&ApplicationPlan>) -> Cow<'_, ClusterSpec> {
         let mut spec = Cow::Borrowed(self);
-        if let Some(plan) = plan.filter(|plan| !plan.discovered.is_empty()) {
+        if let Some(plan) = plan.filter(|plan| plan.discovered != Discovered::default()) {
             let spec = spec.to_mut();
             let application = spec.application.as_mut().expect("it is the plan of an application");
-            application.outputs.clone_from(&plan.discovered);
+            application.outputs.clone_from(&plan.discovered.outputs);
+            application.servers.clone_from(&plan.discovered.servers);
             spec.client.count =
                 1 + readers::client_of_each(spec).into_iter().max().unwrap_or(0) as u32;
         }
@@ -278,6 +279,11 @@ impl ClusterSpec {
     /// The server that a node is, if a recipe has made it.
     pub fn server_at(&self, node: &str) -> Option<&Server> {
         self.nodes().find(|(name, _)| name == node).and_then(|(_, role)| role.server.as_ref())
+    }
+
+    /// The same, or the server that a discovery has recognised in one of the programs.
+    pub fn any_server_at(&self, node: &str) -> Option<&Server> {
+        self.server_at(node).or_else(|| self.application.as_ref()?.servers.get(node))
     }
 
     /// The action with this name.

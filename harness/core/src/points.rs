@@ -6,6 +6,7 @@
 
 use crate::faults::Keeps;
 use crate::injection::InjectedFault;
+use crate::servers::Protocol;
 use aftermath_units::Nanos;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
@@ -70,6 +71,9 @@ pub struct Points {
     pub triggers: BTreeMap<usize, Point>,
     /// For each log line that a fault quotes with its values, the name of its step.
     pub step_names: BTreeMap<String, String>,
+    /// The nodes that have served another node in the protocol of a database or a broker, each with
+    /// that protocol and its port.
+    pub protocols: BTreeMap<String, (Protocol, u16)>,
 }
 
 /// The changes of files with which SQLite commits one transaction.

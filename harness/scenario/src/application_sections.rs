@@ -205,7 +205,8 @@ pub struct OutputTable {
     pub list: Option<String>,
     /// Reads the keys of Redis that match this pattern, such as "balance:*". A string is one row, and
     /// so is each field of a hash and each member of a set or a list. The columns are `key`,
-    /// `field`, `value`, `score` and `expires`; the field `id` of a JSON value is `value.id`.
+    /// `field`, `value`, `score` and `expires`; the field `id` of a JSON value is `value.id`. For
+    /// another database, begin with a line such as `SELECT 1`.
     pub keys: Option<String>,
     /// Reads this queue of RabbitMQ.
     pub queue: Option<String>,

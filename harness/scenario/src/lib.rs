@@ -82,7 +82,7 @@ pub use aftermath_tables::diagnostic::{Diagnostic, Diagnostics};
 pub use archived::{ArchivedScenario, write_archived};
 pub use help::table_of_faults;
 pub use secrets::Secrets;
-pub use service::unknown_engine;
+pub use service::{recognised_server, unknown_engine};
 pub use setting::{case_setting, service_setting, setting, without_folders};
 pub use values::SEEDS_MAX;
 pub use write::{

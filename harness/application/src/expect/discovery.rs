@@ -1,55 +1,84 @@
-//! The outputs of a scenario that has none: the stores that a run without faults changes.
+//! The outputs of a scenario that has none: the stores that its inputs change.
+//!
+//! A run with the inputs is compared with one without any. If a program turns out to be a server, both
+//! are made with a client for that server.
 
-use super::stores;
-use crate::rows::wording;
-use aftermath_core::application::{Adjustment, Application, Channel, Compare, Output, Source};
+use super::{places, programs, stores};
+use crate::plan::ReferenceVariation;
+use aftermath_core::application::{
+    Adjustment, Application, ApplicationPlan, Channel, Compare, Discovered, Observation, Output,
+    Source,
+};
 use aftermath_core::claims::Claims;
-use aftermath_core::cluster::HOSTS_MAX;
+use aftermath_core::cluster::{ClusterSpec, HOSTS_MAX};
 use aftermath_core::workload::Recorded;
 use aftermath_record::words::list;
+use std::sync::Arc;
 
-/// The longest name of a discovered output, before the number that may tell it from another.
-const NAME_MAX: usize = 40;
+/// Makes a reference run that knows what has been discovered so far.
+pub type DiscoveryRuns<'a> =
+    &'a dyn Fn(&Discovered, &ReferenceVariation) -> Result<Arc<Recorded>, String>;
 
-/// The outputs for what a discovery has changed.
+/// Finds the outputs of an application.
 ///
 /// # Errors
-/// Says so if that is nothing.
-pub fn outputs(application: &Application, discovery: &Recorded) -> Result<Vec<Output>, String> {
-    let changed = stores::changed(&discovery.application);
-    let mut outputs: Vec<Output> = Vec::new();
-    // One client sends the inputs, and each output has another.
-    let with_data = changed.filter(|store| store.size > 0 && stores::has_data(store));
-    for store in with_data.take(HOSTS_MAX as usize - 1) {
-        let name = free_name(&store.name, &outputs);
-        outputs.push(Output::new(&name, &store.nodes, store.source.clone()));
+/// Says why a run has no result, or why there is nothing to compare.
+pub fn discover(
+    spec: &ClusterSpec,
+    application: &Application,
+    make: DiscoveryRuns,
+) -> Result<Discovered, String> {
+    let mut found = Discovered::default();
+    let mut run = make(&found, &ReferenceVariation::Discovery)?;
+    found.servers = programs::recognised_servers(spec, &run);
+    if !found.servers.is_empty() {
+        run = make(&found, &ReferenceVariation::Discovery).map_err(|why| {
+            let nodes = list(found.servers.keys().cloned().collect());
+            format!("{nodes} is a database or a broker, so move it to [servers]: {why}")
+        })?;
     }
-    let names = Vec::from_iter(outputs.iter().map(|output| output.name.clone()));
-    check_adjustments(application, &names)?;
-    let outputs = Vec::from_iter(outputs.into_iter().filter_map(|it| adjusted(application, it)));
-    if let Some(place) = discovery.application.unlisted.first() {
+    if let Some(place) = run.application.unlisted.first() {
         return Err(format!("cannot discover the outputs of {place}\n  Write them in [outputs]."));
     }
-    if outputs.is_empty() {
-        let sent = &discovery.application.sent;
-        let is_any_accepted = sent.iter().any(|sent| sent.acknowledged_ns.is_some());
-        if let Some(why) = sent.iter().find_map(|sent| sent.error.as_ref())
-            && !is_any_accepted
-        {
-            return Err(format!(
-                "no input was accepted; the first was rejected with: {why}\n  Correct the request \
-                 in [inputs].{}",
-                discovery.application.log_endings
-            ));
-        }
+    let idle = make(&found, &ReferenceVariation::Idle(run.length_ns))?;
+    let changed = stores::changed_by_inputs(&run.application, &idle.application);
+    found.unreadable = programs::unreadable(spec, application, [&run, &idle], &changed);
+    let places = places::of(changed);
+    check_adjustments(application, &Vec::from_iter(places.iter().map(|it| it.name.clone())))?;
+    for places::Place { name, store } in places {
+        tracing::debug!(target: "aftermath", "the inputs change {}", stores::describe(&store));
+        found.outputs.extend(adjusted(application, Output::new(&name, &store.nodes, store.source)));
+    }
+    if found.outputs.is_empty() {
+        return Err(found.unreadable.pop().unwrap_or_else(|| why_none(&run.application)));
+    }
+    let plan = ApplicationPlan { discovered: found, ..ApplicationPlan::default() };
+    if spec.for_plan(Some(&plan)).client.count > HOSTS_MAX {
         return Err(format!(
-            "the scenario has no outputs, and its inputs change no table, stream or call that could \
-             be one\n  Add [outputs.NAME] with, say, files = \"out/*.jsonl\", or check that the \
-             application reads its inputs.{}",
-            discovery.application.log_endings
+            "the inputs change more places than {} clients can read\n  Drop some with `NAME = false` \
+             in [discovered]: {}.",
+            HOSTS_MAX - 1,
+            list(plan.discovered.outputs.into_iter().map(|output| output.name).collect())
         ));
     }
-    Ok(outputs)
+    Ok(plan.discovered)
+}
+
+fn why_none(run: &Observation) -> String {
+    let is_any_accepted = run.sent.iter().any(|sent| sent.acknowledged_ns.is_some());
+    match run.sent.iter().find_map(|sent| sent.error.as_ref()) {
+        Some(why) if !is_any_accepted => format!(
+            "no input was accepted; the first was rejected with: {why}\n  Correct the request in \
+             [inputs].{}",
+            run.log_endings
+        ),
+        _ => format!(
+            "the scenario has no outputs, and its inputs change no table, file, stream or call that \
+             could be one\n  Add [outputs.NAME] with, say, http = \"http://api:8000/orders\", or check \
+             that the application reads its inputs.{}",
+            run.log_endings
+        ),
+    }
 }
 
 /// Fails if `[discovered]` adjusts an output that has none of these names. To drop such a place does
@@ -85,23 +114,6 @@ fn adjusted(application: &Application, output: Output) -> Option<Output> {
     })
 }
 
-/// The name for a store, such as `charges` for "POST /v1/charges".
-fn free_name(store: &str, taken: &[Output]) -> String {
-    let path = store.split_once(" /").map_or(store, |(_, path)| path);
-    let mut words = wording::words_in(path);
-    words.retain(|word| word.is_ascii() && word != "v");
-    let mut stem = words.join("_");
-    stem.truncate(NAME_MAX);
-    // The folder of a run has a `history.jsonl` of its own.
-    if ["", "history"].contains(&stem.as_str()) {
-        stem += "rows";
-    }
-    let names =
-        (1..).map(|number| if number == 1 { stem.clone() } else { format!("{stem}_{number}") });
-    let mut free = names.filter(|name| taken.iter().all(|output| output.name != *name));
-    free.next().expect("the names have no end")
-}
-
 /// The lines of a scenario that make a discovered output one of its own.
 pub fn definition(output: &Output) -> Vec<String> {
     let line = |key: &str, text: &str| format!("{key} = {}", toml::Value::from(text));
@@ -116,7 +128,8 @@ pub fn definition(output: &Output) -> Vec<String> {
         Source::Keys(pattern) => lines.push(line("keys", pattern)),
         Source::Calls(pattern) => lines.push(line("calls", pattern)),
         Source::Mails(pattern) => lines.push(line("mails", pattern)),
-        Source::Files(_) | Source::Command(_) | Source::Http { .. } => {}
+        Source::Files(pattern) => lines.push(line("files", pattern)),
+        Source::Command(_) | Source::Http { .. } => {}
     }
     match &output.nodes[..] {
         [] => {}

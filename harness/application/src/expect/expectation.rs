@@ -2,19 +2,23 @@
 
 use super::columns::{stable_view, with_sums};
 use super::shape::OutputShape;
-use super::stated;
+use super::{places, stated};
 use crate::plan::ReferenceVariation;
 use crate::plan::references::{ReferenceRuns, final_rows};
 use crate::rows::wording;
-use aftermath_core::application::cells::{BESIDE, is_beside, is_count};
+use aftermath_core::application::cells::{BESIDE, DIGEST, PATH, is_beside, is_count};
 use aftermath_core::application::{Application, Goal, Output, OutputLog, Row, View, counted};
 use aftermath_core::servers::Holdings;
 use aftermath_core::workload::{Recorded, WorkloadPlan};
 use aftermath_systems::protocol::{MILLISECOND, Nanos};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 /// Faults can come until this long after the last row, so that they reach its acknowledgement, ns.
 const AFTER_LAST_ROW_NS: Nanos = 500 * MILLISECOND;
+
+const RESTLESS: &str = "cannot be judged, because the outputs or the servers never stop changing \
+    without faults; leave out rows such as heartbeats, and `ignore` columns that keep changing";
 
 pub struct ExpectedOutputs {
     /// The run of the scenario as it is written.
@@ -87,17 +91,30 @@ fn view_of(
     if output.must_be_empty() {
         return Ok(written);
     }
-    if log.rows.iter().all(is_beside) {
+    // The inputs may delete the rows that were there before them.
+    let had_rows = log.changes.first().is_some_and(|change| change.at_ns == 0);
+    if log.rows.iter().all(is_beside) && !(output.is_discovered && had_rows) {
         return Err(format!(
             "is empty even without faults, so no loss could be detected{}",
             why_idle(plain)
         ));
     }
-    if [plain, shifted].iter().any(|run| run.application.quiet_for_ns.is_none()) {
-        return Err("cannot be judged, because the outputs or the servers never stop changing \
-                    without faults; leave out rows such as heartbeats, and `ignore` columns that \
-                    keep changing"
+    if output.is_discovered && is_rewritten_binary(log) {
+        return Err("has a binary file that the inputs rewrite, as a database does, so its bytes \
+                    say nothing; write [outputs] with an `http` or a `command` that reads its data"
             .to_string());
+    }
+    if let Some(run) = [plain, shifted].iter().find(|run| run.application.quiet_for_ns.is_none()) {
+        let last_ns = |log: &OutputLog| log.changes.last().map(|change| change.at_ns);
+        let logs = &run.application.outputs;
+        if output.is_discovered
+            && last_ns(&logs[number]) == logs.iter().map(last_ns).max().flatten()
+        {
+            return Err("never stops changing, even without faults; `ignore` the columns that do \
+                        so, in [discovered]"
+                .to_string());
+        }
+        return Err(RESTLESS.to_string());
     }
     if let Some(why) = other_rejections(plain, shifted) {
         return Err(why);
@@ -132,9 +149,31 @@ fn require_changes(
                 why_idle(plain)
             ));
         }
-        checked.push(view.map_err(|why| format!("the output `{}` {why}", output.name)));
+        checked.push(view.map_err(|why| explained(output, &why)));
     }
     checked
+}
+
+/// The whole sentence about an output that cannot be compared. `why` follows its name.
+fn explained(output: &Output, why: &str) -> String {
+    let name = &output.name;
+    // The logs at the end of a reason must stay there.
+    let (why, logs) = why.split_at(why.find('\n').unwrap_or(why.len()));
+    if output.is_discovered && why != RESTLESS {
+        let line = places::dropping_line(name);
+        format!("the discovered output `{name}` {why}; if it has no data, write {line}{logs}")
+    } else {
+        format!("the output `{name}` {why}{logs}")
+    }
+}
+
+/// Whether a discovered file that is no text has had several contents.
+fn is_rewritten_binary(log: &OutputLog) -> bool {
+    let mut first_digests = BTreeMap::new();
+    log.changes.iter().flat_map(|change| &change.rows).chain(&log.rows).any(|row| {
+        let Some((path, digest)) = row.get(PATH).zip(row.get(DIGEST)) else { return false };
+        *first_digests.entry(path).or_insert(digest) != digest
+    })
 }
 
 fn is_unchanged(view: &View, log: &OutputLog) -> bool {

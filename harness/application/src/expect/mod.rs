@@ -2,7 +2,7 @@
 //!
 //! | question | file |
 //! |---|---|
-//! | Which outputs does a scenario without any have? | `discovery`, with `stores` |
+//! | Which outputs does a scenario without any have? | `discovery`, with `stores`, `places` and `programs` |
 //! | Which rows should each output have? | `expectation` |
 //! | Does an output have the rows that the scenario states? | `stated` |
 //! | Which columns of an output can be compared? | `shape`, with `columns` and `row_numbers` |
@@ -12,6 +12,8 @@ pub mod columns;
 pub mod discovery;
 pub mod expectation;
 pub mod links;
+pub mod places;
+pub mod programs;
 pub mod row_numbers;
 pub mod shape;
 pub mod stated;

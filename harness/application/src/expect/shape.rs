@@ -46,7 +46,8 @@ impl OutputShape {
         };
         let mut shape = unlinked.with_links(outputs);
         for (number, output) in outputs.iter().enumerate() {
-            let Ok(view) = &shape.views[number] else { continue };
+            // A discovered table of generated values, such as sessions, still has its number of rows.
+            let (Ok(view), false) = (&shape.views[number], output.is_discovered) else { continue };
             let is_linked = |column: &str| {
                 let joint = shape.links.iter().filter(|link| link.slots.len() > 1);
                 let mut slots = joint.flat_map(|link| &link.slots);

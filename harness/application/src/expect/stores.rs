@@ -1,96 +1,77 @@
 //! What the inputs of an application change in its stores, whether or not an output reads those.
+//!
+//! Only runs decide that, and neither the name nor the size of a store does.
 
-use crate::rows::wording::words_in;
 use aftermath_core::application::{Channel, Observation, Source, Store};
+use std::collections::{BTreeMap, BTreeSet};
 
-/// A store or a column with one of these words in its name says how far the application has come, or
-/// what it has tried. It has none of the data that the inputs are about.
-const BOOKKEEPING: &[&str] = &[
-    "audit",
-    "bull",
-    "celery",
-    "checkpoint",
-    "cursor",
-    "dedup",
-    "err",
-    "heartbeat",
-    "idempotency",
-    "inbox",
-    "job",
-    "lease",
-    "lock",
-    "log",
-    "metric",
-    "migration",
-    "offset",
-    "outbox",
-    "pid",
-    "position",
-    "processed",
-    "progress",
-    "pycache",
-    "queue",
-    "recovery",
-    "rq",
-    "seen",
-    "sidekiq",
-    "snap",
-    "snapshot",
-    "stat",
-    "watermark",
-];
+/// One store at several times or in several runs, in each of which it may be missing.
+type Versions<'a, const N: usize> = [Option<&'a Store>; N];
 
-/// A file that differs by at most so many bytes may only have a number with other digits.
-const FILE_SLACK: u64 = 2;
+/// The versions of each store that is in one of these lists, in the order of their first appearance.
+fn versions<const N: usize>(lists: [&[Store]; N]) -> Vec<(&Store, Versions<'_, N>)> {
+    let mut all: Vec<(&Store, Versions<N>)> = Vec::new();
+    let mut places: BTreeMap<(&str, &str), Vec<usize>> = BTreeMap::new();
+    for (nth, list) in lists.into_iter().enumerate() {
+        for store in list {
+            let namesakes = places.entry((&store.on, &store.name)).or_default();
+            let known = namesakes.iter().copied().find(|it| all[*it].0.source == store.source);
+            let place = known.unwrap_or_else(|| {
+                namesakes.push(all.len());
+                all.push((store, [None; N]));
+                all.len() - 1
+            });
+            all[place].1[nth] = Some(store);
+        }
+    }
+    all
+}
 
-fn is_bookkeeping(name: &str) -> bool {
-    let is_listed = |word: &String| {
-        BOOKKEEPING.contains(&word.strip_suffix('s').unwrap_or(word))
-            || BOOKKEEPING.contains(&word.as_str())
+fn size_of(store: Option<&Store>) -> u64 {
+    store.map_or(0, |store| store.size)
+}
+
+/// The columns in which two versions of a store differ. `None` stands for the number of its rows.
+fn changes<'a>(versions: Versions<'a, 2>) -> BTreeSet<Option<&'a String>> {
+    let [one, other] = versions;
+    let digest = |store: Option<&'a Store>, column| store.and_then(|it| it.digests.get(column));
+    let columns = versions.into_iter().flatten().flat_map(|store| store.digests.keys());
+    let differing = columns.filter(|column| digest(one, *column) != digest(other, *column));
+    differing.map(Some).chain((size_of(one) != size_of(other)).then_some(None)).collect()
+}
+
+/// The stores that the inputs have changed in a run. `idle` has lasted as long, and had no inputs.
+pub fn changed_by_inputs<'a>(run: &'a Observation, idle: &'a Observation) -> Vec<&'a Store> {
+    let all = versions([&run.stores, &run.stores_before, &idle.stores, &idle.stores_before]);
+    let is_changed = |(store, [after, before, idle_after, idle_before]): &(&Store, Versions<4>)| {
+        let own = changes([*before, *after]);
+        let by_itself = changes([*idle_before, *idle_after]);
+        let masked = |it: Option<&Store>| (size_of(it), it.map_or(0, |it| it.masked_digest));
+        let has_other_rows = masked(*after) != masked(*idle_after);
+        let is_changed = !own.is_subset(&by_itself) || (!by_itself.is_empty() && has_other_rows);
+        if !is_changed && !own.is_empty() {
+            tracing::debug!(target: "aftermath", "{} changes only by itself", describe(store));
+        }
+        is_changed
     };
-    words_in(name).iter().any(is_listed)
+    all.into_iter().filter(is_changed).map(|(store, _)| store).collect()
 }
 
-/// Whether a store may have data that the inputs are about.
-pub fn has_data(store: &Store) -> bool {
-    let in_bookkeeping_file =
-        matches!(&store.source, Source::Sqlite { file, .. } if file.contains("recovery"));
-    // Whatever an output reads or a third party is told counts, under any name.
-    let counts =
-        !store.readers.is_empty() || matches!(store.source, Source::Calls(_) | Source::Mails(_));
-    !store.is_transit && (counts || !(is_bookkeeping(&store.name) || in_bookkeeping_file))
-}
-
-/// The tables, streams and calls that a run has changed since the start of its load.
-pub fn changed(run: &Observation) -> impl Iterator<Item = &Store> {
-    run.stores.iter().filter(|store| {
-        let has_changed = match store.among(&run.stores_before) {
-            Some(before) => (before.size, &before.digests) != (store.size, &store.digests),
-            None => store.size > 0,
-        };
-        has_changed && !matches!(store.source, Source::Files(_))
-    })
-}
-
-/// Whether a store of the plain reference run is another in a run that lacks some inputs. What also
+/// The stores of the plain reference run that are others in a run that lacks some inputs. What also
 /// differs in the shifted run says nothing.
-pub fn depends_on_inputs(plain: &Store, shifted: &Observation, without: &Observation) -> bool {
-    let shifted = plain.among(&shifted.stores);
-    let without = plain.among(&without.stores);
-    let size_of = |store: Option<&Store>| store.map_or(0, |store| store.size);
-    let slack = if matches!(plain.source, Source::Files(_)) { FILE_SLACK } else { 0 };
-    let noise = plain.size.abs_diff(size_of(shifted)) + slack;
-    let has_other_values = plain.digests.iter().any(|(column, digest)| {
-        let is_same =
-            |store: Option<&Store>| store.and_then(|it| it.digests.get(column)) == Some(digest);
-        is_same(shifted) && !is_same(without) && !is_bookkeeping(column) && !is_latest(column)
-    });
-    plain.size.abs_diff(size_of(without)) > noise || has_other_values
-}
-
-/// Whether a column is named like `last_id`, and so is a position too.
-fn is_latest(column: &str) -> bool {
-    words_in(column).first().is_some_and(|word| word == "last")
+pub fn depending_on_inputs<'a>(
+    plain: &'a Observation,
+    shifted: &'a Observation,
+    without: &'a Observation,
+) -> Vec<&'a Store> {
+    let depends = |(_, [plain, shifted, without]): &(&Store, Versions<3>)| {
+        let size = size_of(*plain);
+        let noise = changes([*plain, *shifted]);
+        size.abs_diff(size_of(*without)) > size.abs_diff(size_of(*shifted))
+            || changes([*plain, *without]).difference(&noise).any(Option::is_some)
+    };
+    let all = versions([&plain.stores, &shifted.stores, &without.stores]);
+    all.into_iter().filter(depends).map(|(store, _)| store).collect()
 }
 
 /// "the table `orders` of db", "the calls `POST /mails` to mail".
@@ -98,6 +79,7 @@ pub fn describe(store: &Store) -> String {
     let Store { name, on, .. } = store;
     let kind = match &store.source {
         Source::Sqlite { file, .. } => return format!("the table `{name}` in {file}"),
+        Source::Files(_) if name.contains('*') => return format!("the files `{name}`"),
         Source::Files(_) => return format!("the file `{name}`"),
         Source::Calls(_) => return format!("the calls `{name}` to {on}"),
         Source::Mails(_) => return format!("the mails at {on}"),
@@ -111,10 +93,12 @@ pub fn describe(store: &Store) -> String {
     format!("the {kind} `{name}` of {on}")
 }
 
-/// The stores that a run has changed, and that no output names.
+/// The tables, streams and calls that a run has changed, and that no output names.
 pub fn unwatched(run: &Observation) -> Vec<String> {
-    changed(run)
-        .filter(|store| store.readers.is_empty() && !store.is_transit)
-        .map(describe)
-        .collect()
+    let mut all = versions([&run.stores, &run.stores_before]);
+    all.retain(|(store, versions)| {
+        let is_file = matches!(store.source, Source::Files(_));
+        store.readers.is_empty() && !store.is_transit && !is_file && !changes(*versions).is_empty()
+    });
+    all.into_iter().map(|(store, _)| describe(store)).collect()
 }

@@ -50,6 +50,8 @@ pub enum ReferenceVariation {
     Spaced(Nanos),
     /// A run without outputs, which shows the places that the inputs change.
     Discovery,
+    /// The same without any input, and at least this long, ns. It shows what changes by itself.
+    Idle(Nanos),
     /// Each message is sent so many times, which shows what a missing or resent input leads to.
     Copies(Vec<u32>),
     /// The same, with these messages after all others.
@@ -150,7 +152,15 @@ pub fn reference(
                 send.due_ns += place * gap_ns;
             }
         }
-        ReferenceVariation::Discovery => own.is_discovery = true,
+        ReferenceVariation::Discovery | ReferenceVariation::Idle(_) => {
+            // Its points show which programs the inputs reach, and in which protocols.
+            plan.follows_steps = spec.deterministic;
+            own.is_discovery = true;
+            if let ReferenceVariation::Idle(length_ns) = variation {
+                own.min_length_ns = *length_ns;
+                set_copies(own, &vec![0; application.messages.len()]);
+            }
+        }
         ReferenceVariation::Shifted => {
             plan.seed = 1;
             own.skips_sequences = true;

@@ -6,11 +6,11 @@
 //! | without these inputs, the outputs are | and the stores are | then |
 //! |---|---|---|
 //! | different | | they show after all |
-//! | the same | the same, apart from positions and logs | they are filtered out or overwritten |
+//! | the same | the same | they are filtered out or overwritten |
 //! | the same | different | their loss could not be seen: inconclusive |
 
 use crate::compare::comparison::RunComparison;
-use crate::expect::stores;
+use crate::expect::{places, stores};
 use crate::plan::ReferenceVariation;
 use crate::plan::references::final_rows;
 use crate::rows::mentions::InputMentions;
@@ -178,17 +178,11 @@ impl Check<'_> {
         let is_overwritten = |store: &Store| {
             store.readers.iter().any(|output| application.outputs[*output].compare == Compare::Last)
         };
-        let hidden = expectation.plain.application.stores.iter().filter(|store| {
-            stores::has_data(store)
-                && !store.is_input
-                && !is_overwritten(store)
-                && stores::depends_on_inputs(
-                    store,
-                    &expectation.shifted.application,
-                    &without.application,
-                )
-        });
-        let hidden: Vec<String> = hidden.map(stores::describe).collect();
+        let [plain, shifted] = [&expectation.plain, &expectation.shifted].map(|it| &it.application);
+        let mut hidden = stores::depending_on_inputs(plain, shifted, &without.application);
+        hidden.retain(|store| !store.is_input && !is_overwritten(store));
+        let mut hidden = places::of(hidden);
+        hidden.retain(|place| application.adjustments.get(&place.name) != Some(&None));
         let id = &application.messages[*first].id;
         if hidden.is_empty() {
             let mut unlisted = [&expectation.plain, &without]
@@ -204,9 +198,16 @@ impl Check<'_> {
             0 => format!("{id}, although it changes"),
             more => format!("{id} and {}, although they change", plural(more, "further input")),
         };
+        let unread = hidden.iter().filter(|place| place.store.readers.is_empty());
+        let unread = Vec::from_iter(unread.map(|place| format!("`{} = false`", place.name)));
+        let dropping = format!(
+            ", or for a mere position or log write {} in [discovered]",
+            list(unread.clone())
+        );
         Control::Blind(format!(
-            "no output would show the loss of {inputs} {}; let an output read those rows",
-            list(hidden)
+            "no output would show the loss of {inputs} {}; let an output read those rows{}",
+            list(hidden.iter().map(|place| stores::describe(&place.store)).collect()),
+            if unread.is_empty() { String::new() } else { dropping }
         ))
     }
 }

@@ -83,6 +83,8 @@ pub fn record(judged: &ApplicationRun, id: RunId) -> Record {
             let (outputs, mut doubts) = judge_outputs(&comparison, &faults, &mut section);
             doubts.retain(|doubt| evidence.reference_problem.as_ref() != Some(doubt));
             evidence.undecided.extend(doubts);
+            let unreadable = run.plan.application.iter().flat_map(|it| &it.discovered.unreadable);
+            evidence.undecided.extend(unreadable.cloned());
             if evidence.reference_problem.is_none() {
                 evidence.reference_problem = blind_spot(&comparison, spec.deterministic);
             }

@@ -140,11 +140,10 @@ fn strategy(
     };
     // Planned here, so that the log of the run has nothing of the probes of an aimed swarm.
     let logged = plan();
-    let colour = anstream::AutoStream::choice(&std::io::stderr()) != anstream::ColorChoice::Never;
     // A story is told once: the first time in one world only.
     let one = if worlds == Worlds::Both { Worlds::Events } else { worlds };
-    let (mut first, _) =
-        with_debug_log(colour, || agreement::run(one, &logged, true)).map_err(wrong)?;
+    let (mut first, _) = with_debug_log(stderr_has_colour(), || agreement::run(one, &logged, true))
+        .map_err(wrong)?;
     let (second, differs) = agreement::run(worlds, &plan(), true);
     if let Some(difference) = trace::first_difference(&first, &second) {
         let told = differs.map_or(String::new(), |told| format!("the two worlds differ:\n{told}"));
@@ -188,6 +187,10 @@ fn strategy(
         return Ok(disagree(&Disagreement { replay: record.replay, difference }, 1));
     }
     Ok(output.exit(exit(&record)))
+}
+
+fn stderr_has_colour() -> bool {
+    anstream::AutoStream::choice(&std::io::stderr()) != anstream::ColorChoice::Never
 }
 
 /// The same for a run of a service.
@@ -235,7 +238,7 @@ fn make_run(
     let real = RealRuns::in_folder(&args.out);
     let folder = real.folder(subject, id);
     let _out = folder.as_ref().map(|_| Folder::of_replay(&args.out)).transpose()?;
-    let run = real.run(subject, id);
+    let run = with_debug_log(stderr_has_colour(), || real.run(subject, id)).map_err(wrong)?;
     check_real_runs(&real)?;
     Ok(MadeRun { run: run.expect("a run is missing only after an error"), folder })
 }

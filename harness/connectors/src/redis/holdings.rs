@@ -33,9 +33,7 @@ pub fn holdings(
 ) -> Result<Holdings, SendError> {
     let mut holdings = Holdings::default();
     let home = database_of(server);
-    let keyspace = call(connection, command(&[b"INFO", b"keyspace"]))?.text();
-    for (number, _) in keyspace.lines().filter_map(|line| line.strip_prefix("db")?.split_once(':'))
-    {
+    for number in super::keys::databases(connection)? {
         let not_pending = &server.not_pending;
         if number == home {
             Census { not_pending, output_keys, place: "" }.take(connection, &mut holdings)?;

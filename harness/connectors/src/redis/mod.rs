@@ -80,14 +80,16 @@ impl Connector for Redis {
                 Ok(list.items().iter().map(|item| rows::from_text(item.bytes())).collect())
             }
             Source::Keys(wanted) => {
-                Ok(self.session.request(|connection| keys::read(connection, wanted))?)
+                let home = wire::database_of(&self.session.server).to_string();
+                Ok(self.session.request(|connection| keys::read(connection, &home, wanted))?)
             }
             _ => Err(cannot_show(source)),
         }
     }
 
     fn stores(&mut self) -> io::Result<Vec<Store>> {
-        Ok(self.session.request(keys::stores)?)
+        let home = wire::database_of(&self.session.server).to_string();
+        Ok(self.session.request(|connection| keys::stores(connection, &home))?)
     }
 
     fn holdings(&mut self, outputs: &[&Source]) -> io::Result<Holdings> {

@@ -22,11 +22,18 @@ use std::os::unix::fs::DirBuilderExt;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
+/// A virtual table, such as an index of FTS5, has shadow tables only if this SQLite knows its module.
+/// Otherwise those are ordinary tables. The limit keeps the join from being made first.
 const DIALECT: Dialect = Dialect {
     catalog: r#"
         select t.name, printf('"%w"', t.name), c.name, c.type
-        from pragma_table_list t join pragma_table_info(t.name) c
-        where t.schema = 'main' and t.type = 'table' and t.name not glob 'sqlite_*'"#,
+        from (
+            select name from pragma_table_list own
+            where schema = 'main' and name not glob 'sqlite_*' and (type = 'table' or type = 'virtual'
+                and exists (select 1 from pragma_table_list
+                    where type = 'shadow' and instr(name, own.name || '_') = 1))
+            limit -1
+        ) t join pragma_table_info(t.name) c"#,
     quote: "\"",
 };
 

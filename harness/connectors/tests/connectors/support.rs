@@ -36,6 +36,7 @@ impl Folder {
     pub fn context(&self) -> Context {
         Context {
             nodes_folder: self.path.clone(),
+            mounts: Vec::new(),
             shared_folder: self.path.join("shared"),
             timeout: self.timeout,
         }

@@ -29,6 +29,14 @@ pub const CALL_NUMBER: &str = "#call";
 /// digit. It is not compared as a cell, but a row must not move to the file of other rows.
 pub const FILE: &str = "#file";
 
+/// The column of a row of discovered files that has the whole path of its file. It is compared as any
+/// other, so a random name in it is linked to the row that points at the file.
+pub const PATH: &str = "#path";
+
+/// The columns of the one row of a discovered file that is no text.
+pub const DIGEST: &str = "#digest";
+pub const BYTES: &str = "#bytes";
+
 /// The only column of the row that stands for a gzip or Parquet file that is not whole. It names the
 /// file and its damage. No reference run may have such a row, so it is always a difference.
 pub const TORN: &str = "#torn";

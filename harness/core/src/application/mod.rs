@@ -26,12 +26,13 @@ pub use cells::Row;
 pub use flows::{Blank, FlowPart, Login};
 pub use rows::{Generated, View, counted, sum};
 pub use run::{
-    ApplicationPlan, Change, Goal, Observation, OutputLog, Overlapped, PlannedSend, Reading,
-    RefusedKey, Sent,
+    ApplicationPlan, Change, Discovered, Goal, Observation, OutputLog, Overlapped, PlannedSend,
+    Reading, RefusedKey, Sent,
 };
 pub use stores::{Inventory, Store};
 
 use crate::claims::Claims;
+use crate::servers::Server;
 use aftermath_units::Nanos;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -55,6 +56,8 @@ pub struct Application {
     pub outputs: Vec<Output>,
     /// The entries of `[discovered]`, by the names of their places. `None` drops a place.
     pub adjustments: BTreeMap<String, Option<Adjustment>>,
+    /// The [servers that a discovery has recognised](Discovered::servers).
+    pub servers: BTreeMap<String, Server>,
 }
 
 /// What a scenario says about one discovered output.

@@ -36,7 +36,7 @@ fn can_share(spec: &ClusterSpec, one: &Output, other: &Output) -> bool {
     {
         return one.is_discovered && one.nodes == other.nodes;
     }
-    let protocol = one.nodes.first().and_then(|node| spec.server_at(node)?.protocol);
+    let protocol = one.nodes.first().and_then(|node| spec.any_server_at(node)?.protocol);
     let has_same_database = match (&one.source, &other.source) {
         (Source::Sqlite { file, .. }, Source::Sqlite { file: other, .. }) => file == other,
         (Source::Sql(_), Source::Sql(_)) => protocol == Some(Protocol::Postgres),

@@ -4,7 +4,7 @@ use super::cells::Row;
 use super::cells::is_beside;
 use super::rows::{View, counted};
 use super::{Output, Store};
-use crate::servers::Holdings;
+use crate::servers::{Holdings, Server};
 use aftermath_units::Nanos;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -34,8 +34,8 @@ pub struct ApplicationPlan {
     pub is_timed: bool,
     /// Whether the run is made to find the outputs, and so has none.
     pub is_discovery: bool,
-    /// The outputs of an application whose scenario has none.
-    pub discovered: Vec<Output>,
+    /// It is empty if the scenario has outputs.
+    pub discovered: Discovered,
     /// The rows that the run waits for, by output; `None` if they are not known.
     pub goals: Vec<Option<Goal>>,
     /// The messages that the reference runs reject. Any other that is refused is sent again later.
@@ -49,6 +49,16 @@ pub struct ApplicationPlan {
     pub may_end_early: bool,
     /// The run lasts at least this long.
     pub min_length_ns: Nanos,
+}
+
+/// What the runs without outputs have found.
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+pub struct Discovered {
+    pub outputs: Vec<Output>,
+    /// The nodes of programs that have turned out to be databases or brokers.
+    pub servers: BTreeMap<String, Server>,
+    /// Why no run can hold, for each place that the inputs may change and that cannot be read.
+    pub unreadable: Vec<String>,
 }
 
 /// When a message is sent, and how often.
@@ -100,7 +110,7 @@ pub struct Observation {
     pub holdings: Holdings,
     /// The stores before the load. Only the shifted reference run and a discovery list them.
     pub stores_before: Vec<Store>,
-    /// The stores at the end of a reference run. A discovery leaves out those that keep changing.
+    /// The stores at the end of a reference run.
     pub stores: Vec<Store>,
     /// For each database that can tell, the names through which a query may change something. Only the
     /// first run of a sweep asks.

@@ -1,10 +1,15 @@
 //! The places in which an application keeps data, whether or not an output reads them.
 
+use super::cells::{DIGEST, add_cell};
+use super::masks::Mask;
 use super::{Row, Source};
 use crate::hash::TraceHash;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::hash::{Hash, Hasher};
+
+/// Only a time of day is generated and shorter than this.
+const GENERATED_LENGTH_MIN: usize = 9;
 
 /// A table, a stream, a group of keys, a kind of call or a file, as it is at one time.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -16,12 +21,17 @@ pub struct Store {
     pub name: String,
     /// What an output would read it with.
     pub source: Source,
-    /// Its rows, or the bytes of a file.
+    /// The number of its rows or files.
     pub size: u64,
-    /// A hash of the values of each column. There are none if its rows never change, or are too many.
+    /// A hash of the values of each column. There are none if its rows never change.
     pub digests: BTreeMap<String, u64>,
+    /// A hash of its rows without their times and ids.
+    pub masked_digest: u64,
     /// Whether it only carries work: the application consumes it, or it is the channel of an input.
     pub is_transit: bool,
+    /// Whether it has no lasting data of the application: it belongs to a known library, or all of it
+    /// is about to expire.
+    pub is_exempt: bool,
     /// Whether an input writes it directly, so that it changes even if the application does nothing.
     pub is_input: bool,
     /// The indices of the outputs that name it.
@@ -46,7 +56,9 @@ impl Store {
             source,
             size,
             digests: BTreeMap::new(),
+            masked_digest: 0,
             is_transit: false,
+            is_exempt: false,
             is_input: false,
             readers: Vec::new(),
         }
@@ -54,14 +66,61 @@ impl Store {
 
     /// A store with these rows, in any order.
     pub fn of_rows(name: &str, source: Source, rows: &[Row]) -> Store {
-        let mut store = Store::of_size(name, source, rows.len() as u64);
-        for (column, text) in rows.iter().flatten() {
-            let mut hasher = TraceHash::default();
-            text.hash(&mut hasher);
-            let digest = store.digests.entry(column.clone()).or_default();
-            *digest = digest.wrapping_add(hasher.finish());
+        let mut store = Store::of_size(name, source, 0);
+        rows.iter().for_each(|row| store.add_row(row));
+        store
+    }
+
+    /// The same for the records of a table, in which `None` is NULL.
+    pub fn of_records(
+        name: &str,
+        source: Source,
+        columns: &[String],
+        records: Vec<Vec<Option<String>>>,
+    ) -> Store {
+        let mut store = Store::of_size(name, source, 0);
+        for cells in records {
+            let mut row = Row::new();
+            for (column, cell) in columns.iter().zip(cells) {
+                cell.into_iter().for_each(|text| add_cell(&mut row, column, text));
+            }
+            store.add_row(&row);
         }
         store
+    }
+
+    pub fn add_row(&mut self, row: &Row) {
+        let mut masked = TraceHash::default();
+        for (column, text) in row {
+            let mut hasher = TraceHash::default();
+            text.hash(&mut hasher);
+            self.add_digest(column, hasher.finish());
+            column.hash(&mut masked);
+            // The digest of a file looks like an id, and stands for all of its content.
+            if column == DIGEST || (text.len() < GENERATED_LENGTH_MIN && !text.contains(':')) {
+                text.hash(&mut masked);
+            } else {
+                Mask::Ids.apply(text).text.hash(&mut masked);
+            }
+        }
+        self.masked_digest = self.masked_digest.wrapping_add(masked.finish());
+        self.size += 1;
+    }
+
+    /// Adds the rows of another store.
+    pub fn add(&mut self, other: &Store) {
+        self.size += other.size;
+        self.masked_digest = self.masked_digest.wrapping_add(other.masked_digest);
+        for (column, digest) in &other.digests {
+            self.add_digest(column, *digest);
+        }
+    }
+
+    fn add_digest(&mut self, column: &str, digest: u64) {
+        match self.digests.get_mut(column) {
+            Some(sum) => *sum = sum.wrapping_add(digest),
+            None => _ = self.digests.insert(column.to_string(), digest),
+        }
     }
 
     /// The same store in a list from another time or run; `None` if it did not exist then.

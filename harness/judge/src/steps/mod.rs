@@ -83,6 +83,11 @@ impl Roles {
         roles
     }
 
+    /// Takes the role of a node for a server, although the scenario has it as a program.
+    pub fn add_server(&mut self, node: &str) {
+        self.servers.insert(self.role(node).to_string());
+    }
+
     /// Whether a role is a stand-in for a third party.
     pub fn is_stand_in(&self, role: &str) -> bool {
         self.stand_ins.contains(role)

@@ -2,9 +2,9 @@
 
 use super::kind::RecordedKind;
 use aftermath_application::plan::{ReferenceVariation, application_run, reference};
-use aftermath_application::{ApplicationRun, ExpectedOutputs, discovered_outputs, record};
+use aftermath_application::{ApplicationRun, ExpectedOutputs, discover, record};
 use aftermath_core::application::cells::{CALL_NUMBER, FILE};
-use aftermath_core::application::{Application, Row};
+use aftermath_core::application::{Application, Discovered, Row};
 use aftermath_core::cluster::ClusterSpec;
 use aftermath_core::computing::Charging;
 use aftermath_core::hosts::RunError;
@@ -114,13 +114,15 @@ impl<'a> ApplicationKind<'a> {
     fn with_outputs(&self, plan: &WorkloadPlan) -> Result<WorkloadPlan, String> {
         let mut plan = plan.clone();
         if self.application.outputs.is_empty() {
-            let outputs = discovered_outputs(
-                self.application,
-                &*self.reference(&plan, &ReferenceVariation::Discovery)?,
-            )?;
+            let make = |known: &Discovered, variation: &ReferenceVariation| {
+                let mut plan = plan.clone();
+                plan.application.get_or_insert_default().discovered = known.clone();
+                self.reference(&plan, variation)
+            };
+            let discovered = discover(self.spec, self.application, &make)?;
             let own = plan.application.get_or_insert_default();
-            own.goals = vec![None; outputs.len()];
-            own.discovered = outputs;
+            own.goals = vec![None; discovered.outputs.len()];
+            own.discovered = discovered;
         }
         Ok(plan)
     }

@@ -1,11 +1,18 @@
 //! How aftermath's clients log in to a server from an image. The image sets its accounts up from its
 //! variables and its command, so they are read from the same places.
 
-use aftermath_core::cluster::Role;
+use aftermath_core::cluster::{ClusterSpec, Role};
 use aftermath_core::image::VolumeSource;
 use aftermath_core::servers::{Protocol, Server};
 use std::collections::BTreeMap;
 use std::path::Path;
+
+/// The server that a program of an application has turned out to be, with the login of its variables.
+pub fn recognised_server(spec: &ClusterSpec, role: &Role, protocol: Protocol, port: u16) -> Server {
+    let mut server = Server { protocol: Some(protocol), ..Server::default() };
+    Settings { role, vars: &spec.vars, read: &|_| None }.apply(&mut server);
+    Server { port, ..server }
+}
 
 pub struct Settings<'a> {
     pub role: &'a Role,

@@ -23,6 +23,7 @@ mod targets;
 mod workload;
 
 pub use engine::unknown_engine;
+pub use image_logins::recognised_server;
 
 use crate::config::{
     Bound, Engine, Expect, InputConfig, Kept, Kind, Pace, Quantity, ServiceCase, ServiceConfig,

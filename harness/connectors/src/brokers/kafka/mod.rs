@@ -201,14 +201,18 @@ impl Broker {
     /// A topic is in transit if a group consumes it, or if Kafka Streams keeps its state there.
     fn stores(&mut self) -> io::Result<Vec<Store>> {
         let mut consumed = BTreeSet::new();
-        for group in groups::list(&mut self.connection)? {
+        let groups = groups::list(&mut self.connection)?;
+        for group in &groups {
             consumed
                 .extend(groups::committed_offsets(&mut self.connection, &group.name)?.into_keys());
         }
         let mut stores = Vec::new();
         for topic in topics::list(&mut self.connection)? {
             let size = self.logs(&topic)?.iter().flat_map(PartitionLog::stable_records).count();
-            let is_transit = consumed.contains(&topic) || topic.ends_with("-changelog");
+            // Kafka Streams names the changelog of a store after its application, which is a group.
+            let is_changelog = topic.ends_with("-changelog")
+                && groups.iter().any(|group| topic.starts_with(&format!("{}-", group.name)));
+            let is_transit = consumed.contains(&topic) || is_changelog;
             let source = Source::Channel(Channel::Topic(topic.clone()));
             stores.push(Store { is_transit, ..Store::of_size(&topic, source, size as u64) });
         }

@@ -14,6 +14,7 @@ use std::time::Duration;
 fn connect(server: &Server) -> Box<dyn Connector> {
     let context = Context {
         nodes_folder: PathBuf::new(),
+        mounts: Vec::new(),
         shared_folder: PathBuf::new(),
         timeout: Duration::from_secs(30),
     };

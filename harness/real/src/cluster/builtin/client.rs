@@ -5,6 +5,7 @@ use super::description;
 use super::requests::{Delivery, NewRows, Polled, Request, TIMEOUT};
 use crate::cluster::client::answer::GREETING;
 use aftermath_connectors::{Connector, Skips, for_input, for_output, inventory, to_server};
+use aftermath_core::application::masks::{Mask, Masked};
 use aftermath_core::application::{Application, Row, Source, View, counted, readers};
 use aftermath_core::cluster::ClusterSpec;
 use aftermath_core::servers::{Holdings, Protocol, Server};
@@ -58,7 +59,7 @@ pub fn main() -> io::Result<()> {
 
 impl<'a> Client<'a> {
     fn new(spec: &'a ClusterSpec, application: &'a Application) -> Client<'a> {
-        let context = description::context(TIMEOUT);
+        let context = description::context_with_mounts(spec, TIMEOUT);
         let mut inputs = Vec::new();
         for input in &application.inputs {
             inputs.push(for_input(input, server_of(spec, &input.nodes), &context));
@@ -68,8 +69,10 @@ impl<'a> Client<'a> {
             outputs.push(for_output(output, server_of(spec, &output.nodes), &context));
         }
         let mut servers = Vec::new();
-        for (node, role) in spec.nodes() {
-            if let Some(server) = role.server.as_ref().filter(|server| server.protocol.is_some()) {
+        for (node, _) in spec.nodes() {
+            if let Some(server) =
+                spec.any_server_at(&node).filter(|server| server.protocol.is_some())
+            {
                 servers.push((node.clone(), to_server(&node, server, &context)));
             }
         }
@@ -103,7 +106,7 @@ impl<'a> Client<'a> {
             }
             Request::Holdings => serde_json::to_string(&self.holdings()?)?,
             Request::Stores => {
-                let context = description::context(TIMEOUT);
+                let context = description::context_with_mounts(self.spec, TIMEOUT);
                 let stores = inventory(self.spec, self.application, &mut self.servers, &context);
                 serde_json::to_string(&stores)?
             }
@@ -154,16 +157,19 @@ impl<'a> Client<'a> {
         if read == self.last_read[output] {
             return None;
         }
+        let is_discovered = self.application.outputs[output].is_discovered;
         let view = View::of(&self.application.outputs[output]);
         let mut rows: Vec<Row> = read.iter().map(|row| view.project(row)).collect();
         let total = rows.len();
         self.last_read[output] = read;
-        let present = counted(rows.iter().cloned());
+        // A heartbeat in a discovered table is no change, or the run would never get quiet.
+        let compared = |row: &Row| if is_discovered { without_times(row) } else { row.clone() };
+        let present = counted(rows.iter().map(compared));
         if present == self.polled[output] {
             return None;
         }
         let mut earlier = std::mem::replace(&mut self.polled[output], present);
-        rows.retain(|row| match earlier.get_mut(row) {
+        rows.retain(|row| match earlier.get_mut(&compared(row)) {
             Some(count @ 1..) => {
                 *count -= 1;
                 false
@@ -202,9 +208,18 @@ impl<'a> Client<'a> {
     }
 }
 
+fn without_times(row: &Row) -> Row {
+    let mut row = row.clone();
+    for cell in row.values_mut() {
+        let Masked { text, values, .. } = Mask::Ids.apply(cell);
+        *cell = text + &values.concat();
+    }
+    row
+}
+
 /// The server that an input or an output is at, if it is at one.
 fn server_of<'a>(spec: &'a ClusterSpec, nodes: &[String]) -> Option<&'a Server> {
-    spec.server_at(nodes.first()?)
+    spec.any_server_at(nodes.first()?)
 }
 
 fn at(place: &str, error: &io::Error) -> io::Error {

@@ -52,6 +52,8 @@ pub struct Conversation {
     to_client: Input,
     exchanges: Exchanges,
     unknown: bool,
+    /// It is set once the first bytes have shown that of a database or a broker.
+    pub server_protocol: Option<aftermath_core::servers::Protocol>,
 }
 
 impl Conversation {
@@ -75,7 +77,11 @@ impl Conversation {
             if self.follow(direction, piece) == Err(Stop::Unknown) {
                 // The last message before a change of protocol still has its name.
                 let last = self.exchanges.end_call();
-                *self = Self { unknown: true, ..Self::default() };
+                *self = Self {
+                    unknown: true,
+                    server_protocol: self.server_protocol,
+                    ..Self::default()
+                };
                 return if last == Meaning::Partial { Meaning::Unknown } else { last };
             }
         }
@@ -93,7 +99,11 @@ impl Conversation {
             Some(protocol) => protocol,
             // The peer answers bytes that were too few for any known protocol.
             None if !opposite.is_empty() => return Err(Stop::Unknown),
-            None => self.protocol.insert(detect::protocol(direction, input)?),
+            None => {
+                let (protocol, of_server) = detect::protocol(direction, input)?;
+                self.server_protocol = of_server;
+                self.protocol.insert(protocol)
+            }
         };
         loop {
             match direction {

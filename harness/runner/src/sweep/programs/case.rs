@@ -12,6 +12,7 @@ use crate::subject::generated::{of_seed, with_faults};
 use crate::subject::masking::mask_record;
 use crate::subject::recorded::RecordedSubject;
 use crate::subject::references::ReferenceCache;
+use aftermath_application::recognised_servers;
 use aftermath_application::targets::inputs::RelatedInputs;
 use aftermath_application::targets::late::{self, LateTimer, LoadTiming};
 use aftermath_core::cluster::ClusterSpec;
@@ -222,7 +223,12 @@ impl<'a> CaseSweep<'a> {
     /// Gives the planning what it needs of a run.
     fn observe<T>(&self, run: &Recorded, plan: impl FnOnce(ObservedRun) -> T) -> T {
         let inputs = &RelatedInputs::of(self.spec.application.as_ref(), &run.history);
-        plan(ObservedRun { points: &run.points, roles: &Roles::of(self.spec), inputs })
+        let mut roles = Roles::of(self.spec);
+        // With written outputs, a program that speaks such a protocol may be what is to be tested.
+        if self.spec.application.as_ref().is_some_and(|it| it.outputs.is_empty()) {
+            recognised_servers(self.spec, run).keys().for_each(|node| roles.add_server(node));
+        }
+        plan(ObservedRun { points: &run.points, roles: &roles, inputs })
     }
 
     /// Makes the run with these faults, in their order. `stratum` tells it from the other runs.

@@ -5,11 +5,6 @@ use super::progress::Progress;
 use crate::cluster::builtin::requests::Request;
 use crate::error::{Error, Result};
 use aftermath_core::application::Inventory;
-use std::thread::sleep;
-use std::time::Duration;
-
-/// A discovery looks again after this long, or after its quiet time if that is shorter.
-const SECOND_LOOK: Duration = Duration::from_secs(70);
 
 pub fn list_before_load(progress: &Progress) -> Result<()> {
     if progress.plan.skips_sequences || progress.plan.is_discovery {
@@ -23,13 +18,7 @@ pub fn list_at_end(progress: &Progress) -> Result<()> {
     if !progress.plan.is_reference {
         return Ok(());
     }
-    let Inventory { mut stores, failures } = list(progress)?;
-    // A table of heartbeats would keep a run from ever getting quiet.
-    if progress.plan.is_discovery {
-        sleep(SECOND_LOOK.min(Duration::from_nanos(progress.plan.quiet_ns)));
-        let later = list(progress)?.stores;
-        stores.retain(|store| later.contains(store));
-    }
+    let Inventory { stores, failures } = list(progress)?;
     let observation = &mut progress.run.recorded.lock().application;
     observation.stores = stores;
     observation.unlisted = failures;

@@ -68,6 +68,7 @@ fn maker_of(spec: &ClusterSpec) -> ClusterSpec {
     maker.computing = None;
     if let Some(application) = &mut maker.application {
         application.outputs.retain(|output| !output.is_discovered);
+        application.servers.clear();
         application.messages.iter_mut().for_each(|message| message.due_ns = 0);
         maker.client.count = application.clients();
     }

@@ -294,6 +294,13 @@ impl Watch {
         let accepting = if transfer.side == Side::Server { host } else { peer };
         let server = self.servers.get(accepting).and_then(Option::as_ref);
         let action = if is_node { self.sockets.name(transfer, server, now_ns) } else { None };
+        if transfer.side == Side::Server
+            && host.max(peer) < self.nodes
+            && let Some(protocol) = self.sockets.server_protocol(transfer.socket)
+        {
+            let node = self.hosts[host].0.clone();
+            self.points.protocols.entry(node).or_insert((protocol, transfer.local.port()));
+        }
         let index = self.origin_ns().map(|_| self.points.list.len());
         self.silence.pass([host, peer], transfer, action.as_ref(), index);
         let named_peer = Peer {

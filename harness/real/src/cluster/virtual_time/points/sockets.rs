@@ -3,7 +3,7 @@
 use super::stand_ins::StandInConnection;
 use crate::cluster::protocols::{self, Conversation, Direction, Meaning};
 use aftermath_core::points::{Action, Content, Message, Side};
-use aftermath_core::servers::Server;
+use aftermath_core::servers::{Protocol, Server};
 use aftermath_lockstep::Transfer;
 use std::collections::BTreeMap;
 
@@ -60,6 +60,11 @@ impl Sockets {
             }
             Meaning::Unknown => socket.name_by_size(transfer, now_ns),
         }
+    }
+
+    /// The protocol of a socket, if it is that of a database or a broker.
+    pub fn server_protocol(&self, socket: u64) -> Option<Protocol> {
+        self.0.get(&socket)?.conversation.server_protocol
     }
 
     pub fn forget(&mut self, socket: u64) {

@@ -1,0 +1,113 @@
+//! Gives the stores that may have data the names by which a scenario can refer to them.
+//!
+//! Files are taken together if they are of one kind, since each input may write one with a name of its
+//! own: `users/ann.json` and `users/bob.json` become `users/*.json`.
+
+use super::stores::describe;
+use crate::rows::wording;
+use aftermath_core::application::masks::ANY;
+use aftermath_core::application::{Source, Store};
+
+/// The longest name of a place, before the number that may tell it from another.
+const NAME_MAX: usize = 40;
+
+pub struct Place {
+    pub name: String,
+    pub store: Store,
+}
+
+/// The places of these stores, without those that only carry work or are exempt.
+pub fn of(stores: Vec<&Store>) -> Vec<Place> {
+    let mut merged: Vec<Store> = Vec::new();
+    for store in stores {
+        if store.is_transit || (store.is_exempt && store.readers.is_empty()) {
+            let why = if store.is_transit { "carries work" } else { "expires, or is a library's" };
+            tracing::debug!(target: "aftermath", "{} {why}", describe(store));
+            continue;
+        }
+        match merged.iter_mut().find(|other| are_files_of_one_kind(store, other)) {
+            Some(other) => {
+                other.name = common_pattern(&store.name, &other.name);
+                other.source = Source::Files(other.name.clone());
+            }
+            None => merged.push(store.clone()),
+        }
+    }
+    let mut places = Vec::new();
+    for store in merged {
+        places.push(Place { name: free_name(&store.name, &places), store });
+    }
+    places
+}
+
+/// The line of a scenario which says that a place has no data.
+pub fn dropping_line(name: &str) -> String {
+    format!("`{name} = false` in [discovered]")
+}
+
+/// Whether two stores are files with one extension, at the same depth below one folder.
+fn are_files_of_one_kind(one: &Store, other: &Store) -> bool {
+    let kind = |store: &Store| {
+        let Source::Files(path) = &store.source else { return None };
+        // The root and the shared folder are no folders of one kind of file.
+        let top = if path.starts_with(['/', '$']) { 2 } else { 1 };
+        let parts: Vec<&str> = path.split('/').collect();
+        let (name, folders) = parts.split_last()?;
+        let hidden = Vec::from_iter(parts.iter().map(|part| part.starts_with('.')));
+        Some((folders.get(..top)?.join("/"), hidden, extension(name).to_string()))
+    };
+    one.on == other.on && kind(one).is_some_and(|own| Some(own) == kind(other))
+}
+
+/// ".json" for `list.json`; nothing for `list` and `.list`.
+fn extension(name: &str) -> &str {
+    name.rfind('.').filter(|dot| *dot > 0).map_or("", |dot| &name[dot..])
+}
+
+/// The pattern for two paths of one kind. A `*` alone would skip a hidden name.
+fn common_pattern(one: &str, other: &str) -> String {
+    let last = one.matches('/').count();
+    let common = |(place, (own, others)): (usize, (&str, &str))| {
+        if own == others {
+            return own.to_string();
+        }
+        let dot = if own.starts_with('.') { "." } else { "" };
+        format!("{dot}{ANY}{}", if place == last { extension(own) } else { "" })
+    };
+    Vec::from_iter(one.split('/').zip(other.split('/')).enumerate().map(common)).join("/")
+}
+
+/// The name for a store, such as `charges` for "POST /v1/charges".
+fn free_name(store: &str, taken: &[Place]) -> String {
+    let path = store.split_once(" /").map_or(store, |(_, path)| path);
+    let mut words = wording::words_in(path);
+    words.retain(|word| word.is_ascii() && word != "v");
+    let mut stem = words.join("_");
+    stem.truncate(NAME_MAX);
+    // The folder of a run has a `history.jsonl` of its own.
+    if ["", "history"].contains(&stem.as_str()) {
+        stem += "rows";
+    }
+    let names =
+        (1..).map(|number| if number == 1 { stem.clone() } else { format!("{stem}_{number}") });
+    let mut free = names.filter(|name| taken.iter().all(|place| place.name != *name));
+    free.next().expect("the names have no end")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn patterns<const N: usize>(files: [&str; N]) -> Vec<String> {
+        let stores = files.map(|file| Store::of_size(file, Source::Files(file.into()), 1));
+        of(stores.iter().collect()).into_iter().map(|place| place.store.name).collect()
+    }
+
+    #[test]
+    fn files_of_one_kind_become_one_place() {
+        assert_eq!(patterns(["users/ann.json", "users/bob.json"]), ["users/*.json"]);
+        assert_eq!(patterns(["/data/ab/x", "/data/cd/x", "/data/cd/y"]), ["/data/*/*"]);
+        let apart = ["a.json", "b.json", "$RUN/a.json", "$RUN/b.json", "c/a.txt", "c/.b.txt"];
+        assert_eq!(patterns(apart), apart);
+    }
+}
