@@ -12,6 +12,12 @@ pub enum NameGuess {
     /// A column has the id of one attempt or one round of work. After a crash, two rows of an input
     /// then rightly have different ones, and two inputs the same.
     AttemptId,
+    /// A column says what has happened to the work on its row, which a fault changes.
+    TraceOfFault,
+    /// A store or a field of a reply has something that the application can do without.
+    Expendable,
+    /// A file is a log for people to read. A table with such a name is more likely an audit trail.
+    LogFile,
 }
 
 impl NameGuess {
@@ -32,15 +38,31 @@ impl NameGuess {
                 "traceparent",
                 "worker",
             ],
+            NameGuess::TraceOfFault => &[
+                "attempt", "error", "failure", "lease", "lock", "retries", "retry", "tries",
+                "worker",
+            ],
+            NameGuess::Expendable => &["cache", "cached", "metric", "stat"],
+            NameGuess::LogFile => &["err", "log"],
         }
     }
 
     /// Whether one of its words is in a name, also with an ending as in `lockedBy` or `runid`.
     pub fn fits(self, name: &str) -> bool {
         let is_listed = |word: &String| {
-            self.words().contains(&word.trim_end_matches("id").trim_end_matches("ed"))
+            let stems = ["", "s", "ed", "id"].into_iter().filter_map(|end| word.strip_suffix(end));
+            stems.into_iter().any(|stem| self.words().contains(&stem))
         };
         words_of(name).iter().any(is_listed)
+    }
+
+    /// The same for a difference that the guess then turns into a doubt.
+    pub fn doubts(self, name: &str) -> bool {
+        let fits = self.fits(name);
+        if fits {
+            tracing::debug!(target: "aftermath", "the guess {self:?} doubts a difference in `{name}`");
+        }
+        fits
     }
 }
 

@@ -1,42 +1,232 @@
-//! Compares an output that aftermath has discovered, because the scenario has none.
-//!
-//! Its guarantee is not known, so only what breaks every guarantee but "at most once" counts:
+//! Compares an output that aftermath has discovered, and whose guarantee is therefore not known.
 //!
 //! | a discovered output has | the run is |
 //! |---|---|
-//! | a lost row, a missing generated value or a broken link | broken |
-//! | a duplicated row, or one with other values | inconclusive, until the scenario has that output |
+//! | a lost row, update or deletion, a missing generated value or a broken link | broken |
+//! | a value that a repeated input may give, or a duplicated row | inconclusive |
+//! | a value that may only record the fault, such as a second attempt | inconclusive |
+//! | any other wrong value | broken |
+//! | a further row | inconclusive |
+//!
+//! A violation is also only a doubt if the lost keys would have expired, if a restart moves the rows of
+//! files even without a fault, or if a [guess](crate::guesses) says so. Nothing here lets a run hold.
 
-use super::comparison::OutputDiff;
-use crate::rows::differences::WrongRow;
+use super::comparison::{OutputDiff, RunComparison};
+use crate::expect::places::dropping_line;
+use crate::guesses::NameGuess;
+use crate::plan::ReferenceVariation;
+use crate::plan::references::final_rows;
+use crate::rows::differences::{RowDifferences, WrongRow, differing_columns, keyed};
 use crate::rows::wording;
-use aftermath_core::application::{Output, Source};
+use aftermath_core::application::{Output, Row, Source, View};
+use aftermath_core::workload::Recorded;
 use aftermath_record::words::plural;
+use std::collections::BTreeSet;
 
-/// Takes back the differences of a discovered output that the user may not mind.
-pub fn excuse(output: &Output, compared: &mut OutputDiff) {
-    let found = &mut compared.differences;
-    let changed = std::mem::take(&mut found.unexpected);
-    found.lost.truncate(found.lost.len().saturating_sub(changed.len()));
-    let is_unset = |wrong: &WrongRow| wrong.unset_column(&compared.view).is_some();
-    let (unset, other): (Vec<_>, Vec<_>) = found.wrong.drain(..).partition(is_unset);
-    found.wrong = unset;
-    let name = &output.name;
-    if let Some(row) = changed.first().or(other.first().map(|wrong| &wrong.observed)) {
-        compared.doubt = Some(format!(
-            "has a row that no run without faults has ({}); add [outputs.{name}] to the scenario, \
-             and `ignore` the columns that a fault may change",
-            wording::row(row)
-        ));
-    } else if let Some(row) = found.duplicates.first() {
+/// The column of a key of Redis that has a time to live.
+const EXPIRES: &str = "expires";
+
+/// One discovered output of a run.
+pub struct DiscoveredOutput<'a> {
+    pub comparison: &'a RunComparison<'a>,
+    /// Its index.
+    pub number: usize,
+    /// The run without faults that it was compared with.
+    pub right: &'a Recorded,
+}
+
+impl DiscoveredOutput<'_> {
+    /// Takes back the differences that the user may not mind.
+    ///
+    /// # Errors
+    /// Returns why a reference run that it needs has no result.
+    pub fn excuse(&self, compared: &mut OutputDiff) -> Result<(), String> {
+        let OutputDiff { view, differences: found, doubt, .. } = compared;
+        let name = &self.output().name;
+        pair_changed_rows(found);
+        if let Some(row) = found.duplicates.first() {
+            let count = plural(found.duplicates.len() as u64, "duplicated row");
+            *doubt = Some(format!(
+                "has {count} ({}), and no guarantee says whether it may; {}",
+                wording::row(row),
+                self.ask_for_guarantee()
+            ));
+        }
+        let initial =
+            view.reduce(self.comparison.run.application.outputs[self.number].initial_rows());
+        let initial = BTreeSet::from_iter(initial);
+        // A row that should have been deleted stays a violation.
+        if let Some(row) = found.unexpected.iter().find(|row| !initial.contains(*row)) {
+            *doubt = Some(format!(
+                "has a row that no run without faults has ({}); if a fault may leave such rows, write \
+                 [outputs] that read only the others, or {}",
+                wording::row(row),
+                dropping_line(name)
+            ));
+        }
+        found.unexpected.retain(|row| initial.contains(row));
+        for wrong in std::mem::take(&mut found.wrong) {
+            match self.doubt_about(view, &wrong, initial.contains(&wrong.observed))? {
+                Some(why) => *doubt = Some(why),
+                None => found.wrong.push(wrong),
+            }
+        }
+        if found.violations(self.output()) > 0
+            && let Some(why) = self.why_expendable(view, found)
+        {
+            *doubt = Some(format!(
+                "differs from the run without faults{}, but {why}; if it has data, {}, and otherwise {}",
+                example(found),
+                self.ask_for_guarantee(),
+                dropping_line(name)
+            ));
+            *found = RowDifferences { delivered: found.delivered, ..RowDifferences::default() };
+        }
+        Ok(())
+    }
+
+    fn output(&self) -> &Output {
+        &self.comparison.outputs()[self.number]
+    }
+
+    fn ask_for_guarantee(&self) -> String {
+        let Output { name, source, .. } = self.output();
         // SMTP has no key by which a server could drop a repeated mail.
-        let stricter =
-            if matches!(output.source, Source::Mails(_)) { "" } else { "\"exactly-once\" or " };
-        compared.doubt = Some(format!(
-            "has {} ({}), and no guarantee says whether it may; add [outputs.{name}] to the \
-             scenario, with guarantee = {stricter}\"at-least-once\"",
-            plural(found.duplicates.len() as u64, "duplicated row"),
-            wording::row(row)
-        ));
+        let stricter = if matches!(source, Source::Mails(_)) { "" } else { "\"exactly-once\" or " };
+        format!("write {name}.guarantee = {stricter}\"at-least-once\" in [discovered]")
+    }
+
+    /// Why a wrong row may be no bug. One that `is_initial` is as it was before the inputs.
+    fn doubt_about(
+        &self,
+        view: &View,
+        wrong: &WrongRow,
+        is_initial: bool,
+    ) -> Result<Option<String>, String> {
+        if wrong.unset_column(view).is_some() {
+            return Ok(None);
+        }
+        let text = wording::wrong_row(wrong);
+        let twice = self.comparison.with_copies(&vec![2; self.right.application.sent.len()])?;
+        let repeated = view.reduce(final_rows(&twice, self.number));
+        let is_by_repeat =
+            repeated.contains(&wrong.observed) || (!is_initial && is_towards(wrong, &repeated));
+        if is_by_repeat {
+            return Ok(Some(format!(
+                "has a row whose {text}, as it may be if an input takes effect twice; if that is \
+                 wrong, {}",
+                self.ask_for_guarantee().replace(" or \"at-least-once\"", "")
+            )));
+        }
+        let columns = differing_columns(&wrong.observed, &wrong.expected);
+        let is_trace =
+            !is_initial && columns.iter().all(|it| self.may_record_fault(view, wrong, it));
+        Ok(is_trace.then(|| {
+            let quoted = columns.iter().map(|column| format!("{:?}", wording::column(column)));
+            format!(
+                "has a row whose {text}, which may only record the fault; if so, write {}.ignore = [{}] \
+                 in [discovered], and otherwise {}",
+                self.output().name,
+                Vec::from_iter(quoted).join(", "),
+                self.ask_for_guarantee()
+            )
+        }))
+    }
+
+    /// Whether a column names a node, or is the same in all rows that the inputs write without faults,
+    /// and has grown or been filled in.
+    fn may_record_fault(&self, view: &View, wrong: &WrongRow, column: &str) -> bool {
+        let log = &self.right.application.outputs[self.number];
+        let initial = BTreeSet::from_iter(view.reduce(log.initial_rows()));
+        let mut written = view.reduce(&log.rows);
+        written.retain(|row| !initial.contains(row));
+        let [observed, expected] = [&wrong.observed, &wrong.expected].map(|row| row.get(column));
+        let is_constant = written.len() > 1 && written.iter().all(|it| it.get(column) == expected);
+        let has_grown = expected.is_none_or(String::is_empty)
+            || number(&wrong.observed, column) > number(&wrong.expected, column);
+        let nodes = &self.comparison.run.nodes;
+        (is_constant && has_grown)
+            || observed.is_some_and(|text| nodes.iter().any(|node| text.contains(node)))
+            || NameGuess::TraceOfFault.doubts(column)
+    }
+
+    /// Why the violations of the output as a whole may not matter.
+    fn why_expendable(&self, view: &View, found: &RowDifferences) -> Option<&'static str> {
+        let Output { name, source, .. } = self.output();
+        let is_file = matches!(source, Source::Files(_));
+        let lacks_only_expiring = matches!(source, Source::Keys(_))
+            && found.violations(self.output()) == found.lost.len()
+            && found.lost.iter().all(|row| row.contains_key(EXPIRES));
+        if lacks_only_expiring {
+            Some("those keys would expire anyway")
+        } else if is_file && NameGuess::LogFile.doubts(name) {
+            Some("its name suggests a log")
+        } else if NameGuess::Expendable.doubts(name) {
+            Some("its name suggests a cache or a metric")
+        } else if is_file && self.loses_rows_at_restart(view) {
+            Some("a mere restart also takes rows from those files, as if it moved them to others")
+        } else {
+            None
+        }
+    }
+
+    fn loses_rows_at_restart(&self, view: &View) -> bool {
+        let RunComparison { references, expectation, .. } = self.comparison;
+        let Ok(restarted) = references(&ReferenceVariation::Restarted) else { return false };
+        let [after, plain] =
+            [&restarted, &expectation.plain].map(|run| keyed(view, final_rows(run, self.number)));
+        let found = RowDifferences::of(view, &after, &[&plain]);
+        !found.lost.is_empty() || !found.wrong.is_empty()
+    }
+}
+
+/// Without a key, a row with another value is one lost and one unexpected row. This makes each such pair
+/// a wrong row, whose key is what the two have in common.
+fn pair_changed_rows(found: &mut RowDifferences) {
+    for observed in std::mem::take(&mut found.unexpected) {
+        let Some(place) = most_similar(&observed, &found.lost) else {
+            found.unexpected.push(observed);
+            continue;
+        };
+        let expected = found.lost.remove(place);
+        let mut key = expected.clone();
+        key.retain(|column, text| observed.get(column) == Some(text));
+        found.wrong.push(WrongRow { key, observed, expected });
+    }
+}
+
+/// The index of the first of the rows that differ from one in the fewest columns.
+fn most_similar(row: &Row, others: &[Row]) -> Option<usize> {
+    (0..others.len()).min_by_key(|place| differing_columns(row, &others[*place]).len())
+}
+
+/// Whether each wrong cell of a row also changes if all inputs come twice, and a number in the same
+/// direction. `repeated` are the rows of that run.
+fn is_towards(wrong: &WrongRow, repeated: &[Row]) -> bool {
+    let WrongRow { observed, expected, .. } = wrong;
+    let candidates = repeated.iter().filter(|row| {
+        differing_columns(observed, expected).into_iter().all(|column| {
+            match [observed, expected, row].map(|it| number(it, column)) {
+                [Some(own), Some(once), Some(twice)] => (own - once) * (twice - once) > 0.0,
+                _ => row.get(column) != expected.get(column),
+            }
+        })
+    });
+    // Of the rows of that run, only the one that the expected row has become counts.
+    let distance = |row: &Row| differing_columns(row, expected).len();
+    let nearest = repeated.iter().map(distance).min();
+    candidates.map(distance).min().is_some_and(|own| Some(own) == nearest)
+}
+
+fn number(row: &Row, column: &str) -> Option<f64> {
+    row.get(column)?.parse().ok()
+}
+
+/// " (it lacks n = 3)".
+fn example(found: &RowDifferences) -> String {
+    match (found.lost.first(), found.wrong.first()) {
+        (Some(row), _) => format!(" (it lacks {})", wording::row(row)),
+        (None, Some(wrong)) => format!(" ({})", wording::wrong_row(wrong)),
+        (None, None) => String::new(),
     }
 }

@@ -114,6 +114,15 @@ fn adjusted(application: &Application, output: Output) -> Option<Output> {
     })
 }
 
+/// Says where the keys of some advice belong, if they are for an output that the scenario lacks.
+pub fn placed(output: &Output, advice: String) -> String {
+    if output.is_discovered && advice.contains("write ") && !advice.contains("[discovered") {
+        format!("{advice} (below [discovered.{}])", output.name)
+    } else {
+        advice
+    }
+}
+
 /// The lines of a scenario that make a discovered output one of its own.
 pub fn definition(output: &Output) -> Vec<String> {
     let line = |key: &str, text: &str| format!("{key} = {}", toml::Value::from(text));

@@ -92,7 +92,7 @@ fn view_of(
         return Ok(written);
     }
     // The inputs may delete the rows that were there before them.
-    let had_rows = log.changes.first().is_some_and(|change| change.at_ns == 0);
+    let had_rows = !log.initial_rows().is_empty();
     if log.rows.iter().all(is_beside) && !(output.is_discovered && had_rows) {
         return Err(format!(
             "is empty even without faults, so no loss could be detected{}",
@@ -177,11 +177,10 @@ fn is_rewritten_binary(log: &OutputLog) -> bool {
 }
 
 fn is_unchanged(view: &View, log: &OutputLog) -> bool {
-    let initial = log.changes.first().filter(|change| change.at_ns == 0);
     // Polls do not show the fields beside a list.
     let polled: Vec<Row> = log.rows.iter().filter(|row| !is_beside(row)).cloned().collect();
-    initial
-        .is_some_and(|initial| counted(view.reduce(&initial.rows)) == counted(view.reduce(&polled)))
+    let initial = view.reduce(log.initial_rows());
+    !initial.is_empty() && counted(initial) == counted(view.reduce(&polled))
 }
 
 /// Why a reference run has not read all rows of an output. Both signs of that are fields beside a

@@ -3,6 +3,7 @@
 use crate::compare::comparison::{ExplainedOutputs, OutputDiff, RunComparison};
 use crate::compare::explanation::{CandidateReference, CandidateReferences};
 use crate::compare::flows;
+use crate::expect::discovery::placed;
 use crate::plan::references::final_rows;
 use crate::rows::differences::differing_columns;
 use crate::rows::mentions::InputMentions;
@@ -39,7 +40,8 @@ pub fn explained(
         }
         explained.causes.extend(lasting_refusal(comparison));
         for (number, compared) in broken {
-            explained.remedies.extend(remedy(&comparison.outputs()[*number], compared));
+            let output = &comparison.outputs()[*number];
+            explained.remedies.extend(remedy(output, compared).map(|it| placed(output, it)));
         }
     }
     ExplainedOutputs { outputs, ..explained }

@@ -65,6 +65,8 @@ pub enum ReferenceVariation {
     Longer(Nanos),
     /// Each login is made twice, which shows what a repeated one changes.
     TwoLogins,
+    /// The programs restart before the probe, which shows what a start alone changes.
+    Restarted,
 }
 
 /// The plan of a run, without what only its reference runs know. Returns `None` if the
@@ -204,6 +206,7 @@ pub fn reference(
         }
         ReferenceVariation::Longer(length_ns) => own.min_length_ns = *length_ns,
         ReferenceVariation::TwoLogins => own.logs_in_twice = true,
+        ReferenceVariation::Restarted => own.restarts_programs = true,
     }
     plan
 }

@@ -1,7 +1,7 @@
 //! Judges one output of a run: its counts, its anomalies and its times.
 
 use crate::compare::comparison::{OutputDiff, RunComparison};
-use crate::expect::discovery::definition;
+use crate::expect::discovery::{definition, placed};
 use crate::expect::expectation::omission;
 use crate::expect::stated;
 use crate::measure::timing::{OutputTimes, OutputTiming, as_lower_bound};
@@ -120,7 +120,7 @@ pub fn judge(
         last.recovery = as_lower_bound(last.recovery);
     }
     judged.anomalies = anomalies(&output.name, &differences, &claimed);
-    judged.doubt = doubt.map(|why| format!("the output `{}` {why}", output.name));
+    judged.doubt = doubt.map(|why| format!("the output `{}` {}", output.name, placed(output, why)));
     let hidden = view.left_out.iter().chain(view.masks.keys());
     let hidden = hidden.filter(|column| !output.ignore.contains(column));
     let left_out: BTreeSet<&str> = hidden.map(|column| wording::column(column)).collect();

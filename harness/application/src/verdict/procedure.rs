@@ -11,7 +11,7 @@
 
 use crate::compare::comparison::{ExplainedOutputs, OutputDiff, RunComparison, may_be_by_order};
 use crate::compare::copies::{PossibleCopies, at_most_once};
-use crate::compare::discovered;
+use crate::compare::discovered::DiscoveredOutput;
 use crate::compare::excuses::DifferenceExcuses;
 use crate::compare::explanation::{CandidateReference, CandidateReferences, ReferenceSearch};
 use crate::compare::row_files;
@@ -80,7 +80,8 @@ impl RunComparison<'_> {
             row_order::check(self, *number, &right, compared);
             row_files::check(self, *number, &right, compared);
             if self.outputs()[*number].lacks_guarantee {
-                discovered::excuse(&self.outputs()[*number], compared);
+                DiscoveredOutput { comparison: self, number: *number, right: &right }
+                    .excuse(compared)?;
             }
         }
         Ok(causes::explained(self, group, outputs, &trials, chosen))

@@ -28,6 +28,8 @@ pub struct ApplicationPlan {
     /// Whether a fault is on while the nodes start, in this run or in the one that it is a reference
     /// for. The tasks must then run, and no snapshot can take their place.
     pub has_fault_from_start: bool,
+    /// Whether the programs of this reference run are killed and started again before the probe.
+    pub restarts_programs: bool,
     /// Whether each login is made twice.
     pub logs_in_twice: bool,
     /// Whether it matters when the rows of this reference run arrive.
@@ -214,6 +216,13 @@ pub struct OutputLog {
     pub error: Option<String>,
     /// The omission of the last successful read.
     pub omission: Option<String>,
+}
+
+impl OutputLog {
+    /// The rows that it had before the load.
+    pub fn initial_rows(&self) -> &[Row] {
+        self.changes.first().filter(|change| change.at_ns == 0).map_or(&[], |change| &change.rows)
+    }
 }
 
 /// All that can be read of an output at one time.

@@ -74,6 +74,9 @@ pub fn execute(progress: &'static Progress) -> Result<()> {
     if progress.plan.is_reference {
         sender.send_load()?;
         settle::await_work(progress);
+        if progress.plan.restarts_programs {
+            warm_up::restart(progress)?;
+        }
         schedule::inject_all(run)?;
         progress.note_healing();
     } else {

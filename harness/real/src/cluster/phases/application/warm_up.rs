@@ -5,6 +5,7 @@ use super::flows::Browser;
 use super::progress::Progress;
 use crate::cluster::builtin::requests::Request;
 use crate::cluster::node::Node;
+use crate::cluster::node::setup::await_ready;
 use crate::error::{Error, Result};
 use aftermath_core::application::{Destination, Input};
 use aftermath_core::servers::{Holdings, Protocol};
@@ -41,6 +42,28 @@ pub fn warm_up(progress: &Progress) -> Result<()> {
     }
     // The runs of a sweep must be equal until their faults, the one without any included.
     run.is_waiting_out.store(progress.plan.is_reference, Ordering::SeqCst);
+    Ok(())
+}
+
+/// Kills the lasting programs, and waits until they can take inputs again.
+pub fn restart(progress: &Progress) -> Result<()> {
+    let Progress { run, application, .. } = progress;
+    let is_program =
+        |node: &&Node| !node.role.is_once && !application.servers.contains_key(node.name());
+    let programs = Vec::from_iter(progress.own_nodes().filter(is_program));
+    for node in &programs {
+        node.hold();
+        node.kill();
+    }
+    for node in &programs {
+        node.release()?;
+    }
+    // A node that is not ready by then fails the probe, which says more.
+    await_ready(programs, Instant::now() + run.ready_within());
+    for (number, input) in application.inputs.iter().enumerate() {
+        reach(progress, number, input)?;
+    }
+    sleep(GRACE);
     Ok(())
 }
 
