@@ -1,6 +1,6 @@
 //! The end state of a run as it is compared: the rows of all outputs, and their generated values.
 
-use crate::plan::references::final_rows;
+use super::spare_files::without_spare_files;
 use aftermath_core::application::masks::Mask;
 use aftermath_core::application::{Generated, Row, View};
 use aftermath_core::workload::Recorded;
@@ -42,7 +42,7 @@ impl OutputState {
         };
         for (output, view) in views.iter().enumerate() {
             let Ok(view) = view else { continue };
-            for row in view.unfold(final_rows(run, output)) {
+            for row in view.unfold(&without_spare_files(run, output, view)) {
                 let shown = Rc::new(view.project(&row));
                 for Generated { column, nth, value } in view.generated(&row) {
                     let values = state.values.entry(RowSlot { output, column, nth }).or_default();
