@@ -14,7 +14,7 @@
 
 use super::copies::PossibleCopies;
 use crate::expect::links::{
-    ValueLink, colliding_times, joined_links, moved_times, outgrown_numbers,
+    ValueLink, colliding_times, joined_links, lost_updates, moved_times, outgrown_numbers,
 };
 use crate::expect::shape::OutputShape;
 use crate::rows::differences::{BrokenLink, RowDifferences, size};
@@ -206,6 +206,11 @@ impl ReferenceSearch<'_> {
                     broken.extend(moved_times(slot, self.observed, right));
                 }
                 broken.extend(colliding);
+            }
+        }
+        for slot in &self.shape.steady_updates {
+            if !self.outputs[slot.output].claims.guarantee().gap && has_right_rows(slot.output) {
+                broken.extend(lost_updates(slot, self.observed, right));
             }
         }
         for slot in right.numbers.keys() {

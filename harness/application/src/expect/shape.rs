@@ -24,6 +24,8 @@ pub struct OutputShape {
     pub possible_links: Vec<ValueLink>,
     /// The slots whose times are near each other in the runs without faults.
     pub steady_times: Vec<RowSlot>,
+    /// The slots in which the runs without faults agree on the rows that keep their first values.
+    pub steady_updates: Vec<RowSlot>,
     /// The columns that number their rows, each with the index of its output.
     row_numbers: BTreeSet<(usize, String)>,
     /// The plain and the shifted reference run.
@@ -41,6 +43,7 @@ impl OutputShape {
             links: Vec::new(),
             possible_links: Vec::new(),
             steady_times: Vec::new(),
+            steady_updates: Vec::new(),
             row_numbers: BTreeSet::new(),
             runs,
         };
@@ -73,6 +76,17 @@ impl OutputShape {
         self.possible_links = LinkEvidence { is_certain: false, ..evidence }.links();
         let is_steady = |slot: &&RowSlot| links::is_steady(slot, &states[1], &states[0]);
         self.steady_times = states[0].times.keys().filter(is_steady).cloned().collect();
+        self.steady_updates.clear();
+        for (output, view) in self.views.iter().enumerate() {
+            for column in view.iter().flat_map(|view| view.masks.keys()) {
+                let slot = RowSlot { output, column: column.clone(), nth: 0 };
+                let [plain, shifted] = states;
+                let agree = |one, other| links::lost_updates(&slot, one, other).is_empty();
+                if agree(plain, shifted) && agree(shifted, plain) {
+                    self.steady_updates.push(slot);
+                }
+            }
+        }
         self
     }
 

@@ -4,7 +4,7 @@ use super::spare_files::without_spare_files;
 use aftermath_core::application::masks::Mask;
 use aftermath_core::application::{Generated, Row, View};
 use aftermath_core::workload::Recorded;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
 /// The rows of an output that count, by their keys.
@@ -28,6 +28,8 @@ pub struct OutputState {
     pub times: BTreeMap<RowSlot, Vec<(i64, Rc<Row>)>>,
     /// The same for the generated cells that are nothing but a number.
     pub numbers: BTreeMap<RowSlot, Vec<(f64, Rc<Row>)>>,
+    /// For each column with generated values, the rows that still have one from before the inputs.
+    pub initial_values: BTreeMap<RowSlot, Vec<Rc<Row>>>,
     pub length_ns: u64,
 }
 
@@ -38,10 +40,18 @@ impl OutputState {
             values: BTreeMap::new(),
             times: BTreeMap::new(),
             numbers: BTreeMap::new(),
+            initial_values: BTreeMap::new(),
             length_ns: run.length_ns,
         };
         for (output, view) in views.iter().enumerate() {
             let Ok(view) = view else { continue };
+            let initial = view.unfold(run.application.outputs[output].initial_rows());
+            let initial: BTreeSet<(Row, &String, &String)> = initial
+                .iter()
+                .flat_map(|row| {
+                    view.masks.keys().filter_map(|it| Some((view.project(row), it, row.get(it)?)))
+                })
+                .collect();
             for row in view.unfold(&without_spare_files(run, output, view)) {
                 let shown = Rc::new(view.project(&row));
                 for Generated { column, nth, value } in view.generated(&row) {
@@ -51,6 +61,10 @@ impl OutputState {
                 for (column, mask) in &view.masks {
                     let Some(cell) = row.get(column) else { continue };
                     let slot = |nth| RowSlot { output, column: column.clone(), nth };
+                    if !initial.is_empty() && initial.contains(&(Row::clone(&shown), column, cell))
+                    {
+                        state.initial_values.entry(slot(0)).or_default().push(Rc::clone(&shown));
+                    }
                     for (nth, seconds) in mask.apply(cell).times.into_iter().enumerate() {
                         state
                             .times

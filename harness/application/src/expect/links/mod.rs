@@ -21,15 +21,18 @@
 //! | `apart` | finds those that a run has joined |
 //! | `sizes` | finds the numbers that have grown too much |
 //! | `times` | finds the times that a run has moved too far, or onto each other |
+//! | `updates` | finds the values that a run has failed to replace |
 
 mod apart;
 mod check;
 mod sizes;
 mod times;
+mod updates;
 
 pub use apart::joined_links;
 pub use sizes::outgrown_numbers;
 pub use times::{colliding_times, is_steady, moved_times};
+pub use updates::lost_updates;
 
 use crate::guesses::{NameGuess, is_id, names_output};
 use crate::rows::state::{OutputState, RowSlot};
