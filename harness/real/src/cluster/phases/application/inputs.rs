@@ -254,13 +254,7 @@ impl Sender {
     pub fn attempt(&self, message: usize, is_redelivery: bool) -> Result<Delivery> {
         let run = self.progress.run;
         let invoked_ns = run.now_ns();
-        let delivery = if self.progress.application.messages[message].flow.is_some() {
-            let browser = Browser { progress: self.progress, is_spare: self.is_spare };
-            browser.send(message, is_redelivery)?
-        } else {
-            let request = Request::Send { message, is_redelivery };
-            ask_sender(run, self.is_spare, request)?.unwrap_or_else(Delivery::Unknown)
-        };
+        let delivery = self.exchange(message, is_redelivery)?;
         let outcome = match &delivery {
             Delivery::Acknowledged => Outcome::Ok(Value::Null),
             Delivery::NotDelivered(why) | Delivery::Rejected(why) | Delivery::Conflict(why) => {
@@ -281,6 +275,16 @@ impl Sender {
             self.progress.note_activity();
         }
         Ok(delivery)
+    }
+
+    /// Sends a message once, and leaves no record of that.
+    pub fn exchange(&self, message: usize, is_redelivery: bool) -> Result<Delivery> {
+        if self.progress.application.messages[message].flow.is_some() {
+            let browser = Browser { progress: self.progress, is_spare: self.is_spare };
+            return browser.send(message, is_redelivery);
+        }
+        let request = Request::Send { message, is_redelivery };
+        Ok(ask_sender(self.progress.run, self.is_spare, request)?.unwrap_or_else(Delivery::Unknown))
     }
 
     fn failed_without_fault(&self, message: usize, why: &str) -> Error {

@@ -26,9 +26,11 @@
 //! | `outputs` | polls and reads the outputs |
 //! | `staleness` | leaves out the polls that can show nothing new |
 //! | `settle` | decides when the run has waited long enough |
+//! | `caches` | lets the application rebuild the keys that it lacks |
 //! | `stores` | lists the places that have data |
 
 mod ask;
+mod caches;
 mod flows;
 mod inputs;
 mod outputs;
@@ -86,6 +88,7 @@ pub fn execute(progress: &'static Progress) -> Result<()> {
     sender.send_probe()?;
     refusals::send_again(progress, &sender)?;
     settle::settle(progress)?;
+    caches::refill(progress, &sender)?;
     refusals::check_trust(progress)?;
     refusals::list_refused_keys(progress)?;
     stores::read_catalogs(progress)?;
