@@ -70,6 +70,8 @@ pub struct Reply {
     pub fields: BTreeMap<String, Value>,
     /// The cookies that it sets. One that it removes is empty.
     pub cookies: Vec<Cookie>,
+    /// The response as it is compared with that of another run.
+    pub row: Row,
 }
 
 impl Reply {
@@ -125,7 +127,7 @@ pub trait Connector {
         Err(cannot_take(destination))
     }
 
-    /// As `send`, for a request of a flow or a login.
+    /// As `send`, with the reply if it is a request.
     fn send_for_reply(
         &mut self,
         destination: &Destination,

@@ -48,7 +48,8 @@ fn is_binary(row: &Row) -> bool {
     row.values().any(|cell| cell.contains('\0'))
 }
 
-fn as_a_whole(bytes: &[u8]) -> Row {
+/// The row for bytes that are no text.
+pub fn as_a_whole(bytes: &[u8]) -> Row {
     let digest = Sha256::digest(bytes);
     let digest = digest[..DIGEST_LENGTH].iter().map(|byte| format!("{byte:02x}")).collect();
     Row::from([(BYTES.to_string(), bytes.len().to_string()), (DIGEST.to_string(), digest)])

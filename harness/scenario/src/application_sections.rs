@@ -163,6 +163,9 @@ pub struct InputTable {
     /// Whether a message is retried if its outcome is unknown, as after a timeout.
     #[default = true]
     pub resend: bool,
+    /// The fields of its replies that are not compared, or ["*"] for all.
+    #[schemars(extend("uniqueItems" = true))]
+    pub ignore_reply: Vec<String>,
 }
 
 /// A method and a URL, or a table that has them.

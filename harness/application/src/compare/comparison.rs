@@ -21,6 +21,8 @@ pub struct RunComparison<'a> {
     pub has_same_clock: bool,
     /// Whether a role has several nodes.
     pub has_parallel_nodes: bool,
+    /// Whether the programs also work while no request is open, or nothing shows that they do not.
+    pub works_in_background: bool,
     /// The messages that the reference runs send last.
     pub late: &'a [usize],
     /// The order in which they send all messages; it is empty for the order of the scenario.
@@ -75,6 +77,16 @@ impl RunComparison<'_> {
             return Ok(Arc::clone(&self.expectation.plain));
         }
         (self.references)(&ReferenceVariation::Copies(copies.to_vec()))
+    }
+
+    /// Whether what a resend explains counts against an output. The probe is resent even if its input
+    /// says not to, and no guarantee covers that.
+    pub fn is_end_to_end(&self, output: usize) -> bool {
+        let Application { inputs, messages, .. } = self.application;
+        let mut messages = messages.iter().zip(&self.run.application.sent);
+        self.outputs()[output].is_end_to_end
+            && !messages
+                .any(|(message, sent)| sent.attempts() > 1 && !inputs[message.input].resends)
     }
 
     /// The violations in the results of these outputs.

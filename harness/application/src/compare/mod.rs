@@ -12,6 +12,7 @@
 //! | Does anything but the fault explain a difference? | `excuses` |
 //! | Do the rows come in the right order, and in the right files? | `row_order` and `row_files` |
 //! | Does another order of the inputs still give the stated rows? | `stated_order` |
+//! | Do the replies to the inputs fit the same run without faults? | `replies` |
 //! | Did each flow of requests come to its end? | `flows` |
 //! | What counts in an output whose guarantee is unknown? | `discovered` |
 
@@ -21,6 +22,7 @@ pub mod discovered;
 pub mod excuses;
 pub mod explanation;
 pub mod flows;
+pub mod replies;
 pub mod row_files;
 pub mod row_order;
 pub mod stated_order;

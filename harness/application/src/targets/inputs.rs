@@ -185,6 +185,7 @@ mod tests {
             nodes: Vec::new(),
             destination: Destination::Sql,
             resends: true,
+            ignored_in_reply: Vec::new(),
         };
         let message = |(due_ns, (input, body)): (Nanos, &(usize, &str))| Message {
             input: *input,

@@ -5,6 +5,7 @@ use crate::expect::expectation::ExpectedOutputs;
 use crate::rows::wording;
 use aftermath_core::application::{OutputLog, RefusedKey};
 use aftermath_core::cluster::ClusterSpec;
+use aftermath_core::points::Point;
 use aftermath_core::workload::{LongOutage, Recorded};
 use aftermath_judge::history::ended;
 use aftermath_judge::status::{AfterHealing, Evidence};
@@ -23,6 +24,20 @@ pub fn is_pending(run: &Recorded, expectation: &ExpectedOutputs) -> bool {
         || run.application.quiet_for_ns.is_none()
         || !run.not_ready.is_empty()
         || !run.doubts.is_empty()
+}
+
+/// Whether a program of the `plain` run changes anything while no request is open. In real time, there
+/// are no points that could rule that out.
+pub fn works_in_background(spec: &ClusterSpec, plain: &Recorded) -> bool {
+    let is_in_request = |at_ns: Nanos| {
+        let begun = plain.history.partition_point(|attempt| attempt.invoked_ns <= at_ns);
+        plain.history[..begun].last().is_some_and(|attempt| at_ns <= attempt.completed_ns)
+    };
+    let is_work = |point: &Point| {
+        point.action.has_effect() && !point.is_disconnect() && spec.server_at(&point.node).is_none()
+    };
+    !spec.deterministic
+        || plain.points.list.iter().any(|it| !is_in_request(it.at_ns) && is_work(it))
 }
 
 /// The evidence of a run that has a result, before its outputs are compared.

@@ -76,6 +76,7 @@ pub fn record(judged: &ApplicationRun, id: RunId) -> Record {
                 is_pending,
                 has_same_clock,
                 has_parallel_nodes: spec.roles.iter().any(|role| role.count > 1),
+                works_in_background: evidence::works_in_background(spec, &expectation.plain),
                 late: &[],
                 order: &[],
                 has_known_order: false,

@@ -6,6 +6,7 @@
 //! 3. The trial with the fewest violations is taken for the run without faults.
 //! 4. A difference that something else than the fault could make is [excused](crate::compare::excuses).
 //! 5. Right rows must also be [in their order](crate::compare::row_order) and [in their files](crate::compare::row_files).
+//! 6. The [replies](crate::compare::replies) to the inputs must fit those rows.
 //!
 //! A reference run is made only if a difference is left, so a run that holds costs none.
 
@@ -14,6 +15,7 @@ use crate::compare::copies::{PossibleCopies, at_most_once};
 use crate::compare::discovered::DiscoveredOutput;
 use crate::compare::excuses::DifferenceExcuses;
 use crate::compare::explanation::{CandidateReference, CandidateReferences, ReferenceSearch};
+use crate::compare::replies::ReplyCheck;
 use crate::compare::row_files;
 use crate::compare::row_order;
 use crate::compare::stated_order;
@@ -24,7 +26,7 @@ use crate::plan::ReferenceVariation;
 use crate::plan::references::final_rows;
 use crate::rows::differences::RowDifferences;
 use crate::rows::state::OutputState;
-use aftermath_core::application::{Application, View};
+use aftermath_core::application::View;
 use std::borrow::Cow;
 
 const TOO_MANY: &str = "has rows that may come from inputs with an unknown outcome, and those are \
@@ -84,7 +86,27 @@ impl RunComparison<'_> {
                     .excuse(compared)?;
             }
         }
-        Ok(causes::explained(self, group, outputs, &trials, chosen))
+        // Step 6 is made for one group: the outputs that must agree with the inputs, if there are any.
+        let outputs_with_rows =
+            (0..self.outputs().len()).filter(|it| !self.outputs()[*it].must_be_empty());
+        let leading = outputs_with_rows.min_by_key(|it| self.outputs()[*it].is_independent);
+        let mut doubt = None;
+        if is_explained && leading.is_some_and(|number| group.contains(&number)) {
+            doubt = self.with_search(&shape, group, |search| {
+                let mut each = group.iter().zip(&outputs);
+                if each.any(|(number, it)| it.differences.violations(&self.outputs()[*number]) > 0)
+                {
+                    return Ok(None);
+                }
+                let explains =
+                    |state: &OutputState| self.violations(group, &search.differences(state)) == 0;
+                let check =
+                    ReplyCheck { comparison: self, shape: &shape, group, copies: search.copies };
+                check.apply(&mut outputs, &chosen.copies, explains)
+            })?;
+        }
+        let explained = causes::explained(self, group, outputs, &trials, chosen);
+        Ok(ExplainedOutputs { doubt: explained.doubt.clone().or(doubt), ..explained })
     }
 
     /// The result of an output that must be empty.
@@ -258,16 +280,6 @@ impl RunComparison<'_> {
             }
         });
         compared.collect()
-    }
-
-    /// Whether what a resend explains counts against an output. The probe is resent even if its input
-    /// says not to, and no guarantee covers that.
-    fn is_end_to_end(&self, output: usize) -> bool {
-        let Application { inputs, messages, .. } = self.application;
-        let mut messages = messages.iter().zip(&self.run.application.sent);
-        self.outputs()[output].is_end_to_end
-            && !messages
-                .any(|(message, sent)| sent.attempts() > 1 && !inputs[message.input].resends)
     }
 }
 

@@ -1,4 +1,4 @@
-//! What the later requests of a flow can use of a response.
+//! A response as a row, and what the later requests of a flow can use of it.
 //!
 //! | response | fields |
 //! |---|---|
@@ -10,6 +10,8 @@
 use super::wire::Headers;
 use crate::connector::Reply;
 use crate::cookies::parse_cookies;
+use crate::file_contents::as_a_whole;
+use aftermath_core::application::{Row, cells};
 use serde_json::Value;
 use std::collections::BTreeMap;
 
@@ -26,7 +28,23 @@ pub fn of(status: u16, headers: &Headers, body: &[u8]) -> Reply {
         fields.insert(LOCATION.to_string(), location.as_str().into());
     }
     let cookies = parse_cookies(headers.all("set-cookie"), headers.get("date"));
-    Reply { status, location, fields, cookies }
+    let mut row = row_of_body(headers, body);
+    row.insert(cells::STATUS.to_string(), status.to_string());
+    row.extend(location.clone().map(|location| (cells::LOCATION.to_string(), location)));
+    Reply { status, location, fields, cookies, row }
+}
+
+fn row_of_body(headers: &Headers, body: &[u8]) -> Row {
+    let body = body.trim_ascii();
+    let is_page = headers.get("content-type").is_some_and(|kind| kind.contains("html"));
+    match str::from_utf8(body) {
+        Ok("") => Row::new(),
+        Ok(page) if is_page && page.starts_with('<') => {
+            Row::from([(cells::PAGE.into(), page.into())])
+        }
+        Ok(_) => cells::from_text(body),
+        Err(_) => as_a_whole(body),
+    }
 }
 
 /// The path and the query of a URL.

@@ -48,6 +48,7 @@ impl Folder {
             nodes: nodes.iter().map(ToString::to_string).collect(),
             destination: destination.clone(),
             resends: true,
+            ignored_in_reply: Vec::new(),
         };
         for_input(&input, None, &self.context())
     }

@@ -37,6 +37,11 @@ pub const PATH: &str = "#path";
 pub const DIGEST: &str = "#digest";
 pub const BYTES: &str = "#bytes";
 
+/// The columns of a reply to an input, beside the fields of its body. A page of HTML is one cell.
+pub const STATUS: &str = "#status";
+pub const LOCATION: &str = "#location";
+pub const PAGE: &str = "#page";
+
 /// The only column of the row that stands for a gzip or Parquet file that is not whole. It names the
 /// file and its damage. No reference run may have such a row, so it is always a difference.
 pub const TORN: &str = "#torn";

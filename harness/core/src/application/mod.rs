@@ -115,6 +115,8 @@ pub struct Input {
     pub destination: Destination,
     /// Whether a message is sent again until it is acknowledged or rejected.
     pub resends: bool,
+    /// The fields of its replies that are not compared. `*` stands for all.
+    pub ignored_in_reply: Vec<String>,
 }
 
 /// Where the messages of an input go.

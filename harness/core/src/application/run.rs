@@ -98,6 +98,9 @@ impl Goal {
 pub struct Observation {
     /// One for each message of the application.
     pub sent: Vec<Sent>,
+    /// For each request, the replies that have acknowledged it or a copy, in their order. Those to a
+    /// redelivery are left out, because that may come at any time.
+    pub replies: BTreeMap<usize, Vec<Row>>,
     /// One for each output.
     pub outputs: Vec<OutputLog>,
     /// When the probe was first sent; `None` if the plan has none.

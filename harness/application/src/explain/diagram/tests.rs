@@ -24,7 +24,13 @@ fn application() -> Application {
     let destination = Destination::Http { method: "POST".into(), port: 80 };
     let nodes = vec!["shop1".into()];
     Application {
-        inputs: vec![Input { name: "orders".into(), nodes, destination, resends: true }],
+        inputs: vec![Input {
+            name: "orders".into(),
+            nodes,
+            destination,
+            resends: true,
+            ignored_in_reply: Vec::new(),
+        }],
         messages: vec![message(1), message(2)],
         logins: Vec::new(),
         outputs: vec![Output::new("charges", &["bank1".into()], Source::Calls("POST /pay".into()))],

@@ -120,7 +120,7 @@ impl<'a> Client<'a> {
         })
     }
 
-    fn send(&mut self, message: usize, is_redelivery: bool) -> Delivery {
+    fn send(&mut self, message: usize, is_redelivery: bool) -> (Delivery, Row) {
         let mut message = self.application.messages[message].clone();
         let input = &self.application.inputs[message.input];
         // A stream of NATS drops an id that it knows, so the application would never see the fault.
@@ -128,7 +128,9 @@ impl<'a> Client<'a> {
         if is_redelivery && protocol == Some(Protocol::Nats) {
             message.id += "-again";
         }
-        self.inputs[message.input].send(&input.destination, &message).into()
+        let (outcome, reply) =
+            self.inputs[message.input].send_for_reply(&input.destination, &message);
+        (outcome.into(), reply.row)
     }
 
     fn use_other_nodes(&mut self) {

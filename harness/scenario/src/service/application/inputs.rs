@@ -42,6 +42,7 @@ pub fn add(
         single_messages(entry, &table, &target, &rows?, application.inputs.len() - 1)?
     };
     for (earlier, message) in (0..).zip(messages) {
+        application.inputs[message.input].ignored_in_reply.clone_from(&table.ignore_reply);
         let due_ns = table.start.ns().saturating_add(table.every.ns().saturating_mul(earlier));
         if due_ns > DUE_MAX_NS {
             let problem = Problem::new("the last message would be due after more than ten days");
@@ -134,6 +135,7 @@ fn reject_unused_keys(entry: &Entry, kind: &str, target: &Target) {
     }
     if kind != "http" {
         entry.reject("form", &subject, "only a request has a form: write `body`");
+        entry.reject("ignore_reply", &subject, "only a request has a reply: remove it");
         entry.reject("login", &subject, "it is for `http` and `flow`: remove it");
     }
     let is_broker =

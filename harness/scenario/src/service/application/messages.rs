@@ -49,6 +49,7 @@ impl Target {
             nodes: nodes.clone(),
             destination: destination.clone(),
             resends,
+            ignored_in_reply: Vec::new(),
         }
     }
 }

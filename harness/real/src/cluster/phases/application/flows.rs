@@ -88,25 +88,25 @@ impl Browser<'_> {
 
     /// Sends a request of a flow once. If the application has forgotten the session, as one in memory
     /// is after a crash, the request has had no effect, and follows a new login.
-    pub fn send(&self, message: usize, is_redelivery: bool) -> Result<Delivery> {
+    pub fn send(&self, message: usize, is_redelivery: bool) -> Result<(Delivery, Reply)> {
         let progress = self.progress;
         let part = progress.application.messages[message].flow.as_ref();
         let Some(login) = part.and_then(|part| part.login) else {
-            return Ok(self.request(message, is_redelivery)?.0);
+            return self.request(message, is_redelivery);
         };
         let has_session = progress.sessions.lock().logins.contains_key(&login);
         if has_session {
             let (delivery, reply) = self.request(message, is_redelivery)?;
             if !self.asks_for_login(message, &reply) {
-                return Ok(delivery);
+                return Ok((delivery, reply));
             }
         }
         progress.run.recorded.lock().application.has_repeated_login |= has_session;
         match self.log_in(login)? {
             Delivery::Acknowledged => {}
             // Whatever has become of the login, the request itself was not sent.
-            Delivery::Unknown(why) => return Ok(Delivery::NotDelivered(why)),
-            failure => return Ok(failure),
+            Delivery::Unknown(why) => return Ok((Delivery::NotDelivered(why), Reply::default())),
+            failure => return Ok((failure, Reply::default())),
         }
         let (mut delivery, reply) = self.request(message, is_redelivery)?;
         if let Some(why) = delivery.error_mut().filter(|_| self.asks_for_login(message, &reply)) {
@@ -114,7 +114,7 @@ impl Browser<'_> {
         } else if has_session {
             progress.run.note("the application forgot a login, which was made again".to_string());
         }
-        Ok(delivery)
+        Ok((delivery, reply))
     }
 
     fn request(&self, message: usize, is_redelivery: bool) -> Result<(Delivery, Reply)> {

@@ -10,7 +10,7 @@ use super::progress::Progress;
 use crate::cluster::builtin::requests::{Delivery, Request};
 use crate::cluster::threads::sleep_until;
 use crate::error::{Error, Result};
-use aftermath_core::application::{Input, PlannedSend, Sent};
+use aftermath_core::application::{Input, PlannedSend, Row, Sent};
 use aftermath_core::check::{Call, Operation, Outcome, Value};
 use aftermath_core::cluster::OTHERS;
 use aftermath_core::faults::{Effect, LinkEffect};
@@ -254,7 +254,10 @@ impl Sender {
     pub fn attempt(&self, message: usize, is_redelivery: bool) -> Result<Delivery> {
         let run = self.progress.run;
         let invoked_ns = run.now_ns();
-        let delivery = self.exchange(message, is_redelivery)?;
+        let (delivery, reply) = self.exchange(message, is_redelivery)?;
+        if delivery == Delivery::Acknowledged && !is_redelivery && !reply.is_empty() {
+            run.recorded.lock().application.replies.entry(message).or_default().push(reply);
+        }
         let outcome = match &delivery {
             Delivery::Acknowledged => Outcome::Ok(Value::Null),
             Delivery::NotDelivered(why) | Delivery::Rejected(why) | Delivery::Conflict(why) => {
@@ -277,14 +280,16 @@ impl Sender {
         Ok(delivery)
     }
 
-    /// Sends a message once, and leaves no record of that.
-    pub fn exchange(&self, message: usize, is_redelivery: bool) -> Result<Delivery> {
+    /// Sends a message once, and leaves no record of that. Also returns its reply, if it has one.
+    pub fn exchange(&self, message: usize, is_redelivery: bool) -> Result<(Delivery, Row)> {
         if self.progress.application.messages[message].flow.is_some() {
             let browser = Browser { progress: self.progress, is_spare: self.is_spare };
-            return browser.send(message, is_redelivery);
+            let (delivery, reply) = browser.send(message, is_redelivery)?;
+            return Ok((delivery, reply.row));
         }
         let request = Request::Send { message, is_redelivery };
-        Ok(ask_sender(self.progress.run, self.is_spare, request)?.unwrap_or_else(Delivery::Unknown))
+        let answer = ask_sender(self.progress.run, self.is_spare, request)?;
+        Ok(answer.unwrap_or_else(|why| (Delivery::Unknown(why), Row::new())))
     }
 
     fn failed_without_fault(&self, message: usize, why: &str) -> Error {
