@@ -23,6 +23,8 @@ pub struct RunComparison<'a> {
     pub has_parallel_nodes: bool,
     /// Whether the programs also work while no request is open, or nothing shows that they do not.
     pub works_in_background: bool,
+    /// The messages whose replies have a [form](super::replies::forms) that no reference run has.
+    pub with_unknown_form: &'a [usize],
     /// The messages that the reference runs send last.
     pub late: &'a [usize],
     /// The order in which they send all messages; it is empty for the order of the scenario.

@@ -4,6 +4,7 @@
 //! |---|---|
 //! | acknowledged, or rejected as it is without faults | 1, and one more for each other attempt |
 //! | still refused long after the faults had healed | the same: its rows are owed |
+//! | acknowledged only in a form that no reference run has | from none to one for each attempt |
 //! | anything else | from none to one for each attempt |
 //!
 //! An attempt counts unless it certainly did not reach the application.
@@ -17,8 +18,13 @@ pub struct PossibleCopies(Vec<RangeInclusive<u32>>);
 
 impl PossibleCopies {
     /// The copies of a run, given what became of each message in the plain reference run.
-    pub fn of(run: &[Sent], plain: &[Sent]) -> PossibleCopies {
-        PossibleCopies(run.iter().zip(plain).map(|(sent, normal)| range_of(sent, normal)).collect())
+    pub fn of(run: &[Sent], plain: &[Sent], with_unknown_form: &[usize]) -> PossibleCopies {
+        let mut ranges =
+            Vec::from_iter(run.iter().zip(plain).map(|(sent, normal)| range_of(sent, normal)));
+        for message in with_unknown_form {
+            ranges[*message] = 0..=*ranges[*message].end();
+        }
+        PossibleCopies(ranges)
     }
 
     /// One copy of each message that can have one.

@@ -6,7 +6,9 @@ use super::{places, stated};
 use crate::plan::ReferenceVariation;
 use crate::plan::references::{ReferenceRuns, final_rows};
 use crate::rows::wording;
-use aftermath_core::application::cells::{BESIDE, DIGEST, PATH, is_beside, is_count};
+use aftermath_core::application::cells::{
+    BESIDE, DIGEST, PATH, graphql_error, is_beside, is_count,
+};
 use aftermath_core::application::{Application, Goal, Output, OutputLog, Row, View, counted};
 use aftermath_core::servers::Holdings;
 use aftermath_core::workload::{Recorded, WorkloadPlan};
@@ -58,6 +60,9 @@ impl ExpectedOutputs {
         let sent = self.plain.application.sent.iter().enumerate();
         own.rejected =
             sent.filter(|(_, sent)| sent.is_rejected).map(|(message, _)| message).collect();
+        let replies = self.plain.application.replies.iter();
+        let with_errors = replies.filter(|(_, replies)| graphql_error(&replies[0]).is_some());
+        own.with_errors = with_errors.map(|(message, _)| *message).collect();
         own.normal_holdings = self.normal_holdings.clone();
         for (output, view) in self.shape.views.iter().enumerate() {
             own.goals[output] = view.as_ref().ok().map(|view| Goal {

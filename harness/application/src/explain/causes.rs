@@ -153,6 +153,16 @@ fn refusal_without_effect(
     let application = comparison.application;
     let normal = &comparison.expectation.plain.application.sent;
     application.messages.iter().enumerate().find_map(|(number, message)| {
+        if chosen.copies[number] == 0 && comparison.with_unknown_form.contains(&number) {
+            let reply = &comparison.run.application.replies[&number][0];
+            return Some(format!(
+                "{} left no rows, and got a reply of a form that no run without faults has ({}); if \
+                 that reports a failure, give it a status of 5xx, and if it reports a success, list \
+                 its new fields in `ignore_reply`",
+                message.id,
+                wording::row(reply)
+            ));
+        }
         let is_refused = chosen.copies[number] == 0
             && application.inputs[message.input].resends
             && normal[number].acknowledged_ns.is_some();

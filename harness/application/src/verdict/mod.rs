@@ -20,6 +20,7 @@ mod overlaps;
 mod procedure;
 
 use crate::compare::comparison::RunComparison;
+use crate::compare::replies::forms::with_unknown_form;
 use crate::expect::expectation::ExpectedOutputs;
 use crate::expect::stores;
 use crate::explain::{causes, diagram};
@@ -77,6 +78,12 @@ pub fn record(judged: &ApplicationRun, id: RunId) -> Record {
                 has_same_clock,
                 has_parallel_nodes: spec.roles.iter().any(|role| role.count > 1),
                 works_in_background: evidence::works_in_background(spec, &expectation.plain),
+                with_unknown_form: &with_unknown_form(
+                    application,
+                    recorded,
+                    expectation,
+                    references,
+                ),
                 late: &[],
                 order: &[],
                 has_known_order: false,

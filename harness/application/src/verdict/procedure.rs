@@ -166,6 +166,7 @@ impl RunComparison<'_> {
             copies: &PossibleCopies::of(
                 &self.run.application.sent,
                 &self.expectation.plain.application.sent,
+                self.with_unknown_form,
             ),
             state_of: &|copies| Ok(shape.state_of(&*self.with_copies(copies)?)),
         })

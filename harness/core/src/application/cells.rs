@@ -54,6 +54,12 @@ pub fn is_beside(row: &Row) -> bool {
     row.keys().any(|column| column.split('.').next() == Some(BESIDE))
 }
 
+/// The first message in the list `errors` of a reply, with which GraphQL reports a failure in a 200.
+pub fn graphql_error(reply: &Row) -> Option<String> {
+    let errors: Vec<Object> = serde_json::from_str(reply.get("errors")?).ok()?;
+    Some(unquoted(errors.first()?.get("message")?))
+}
+
 /// Whether the name of a field beside a list says that it is the number of all rows.
 pub fn is_count(column: &str) -> bool {
     let name = column.rsplit('.').next().unwrap_or_default();

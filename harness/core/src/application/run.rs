@@ -42,6 +42,8 @@ pub struct ApplicationPlan {
     pub goals: Vec<Option<Goal>>,
     /// The messages that the reference runs reject. Any other that is refused is sent again later.
     pub rejected: Vec<usize>,
+    /// The messages whose replies have errors of GraphQL in those runs. For any other, that is a refusal.
+    pub with_errors: Vec<usize>,
     /// What the servers hold at the end of the reference runs.
     pub normal_holdings: Holdings,
     /// A run that has met its goals, and whose servers hold no work, ends when nothing has changed for

@@ -9,7 +9,9 @@
 //! | lacks a [tie](ties) to a row | broken, unless a repeat lacks it too and no guarantee is end to end |
 //! | has another value that may depend on timing, on the process or on a cache | inconclusive |
 //! | has any other wrong value | broken |
+//! | has a [form](forms) of its own | judged by its rows, as after an unknown outcome |
 
+pub mod forms;
 mod shape;
 mod ties;
 
@@ -125,7 +127,8 @@ impl ReplyCheck<'_> {
                 });
                 for reply in replies_to(run, message) {
                     let mut wrong = self.broken_tie(shape, message, &reply, &owed, observed)?;
-                    if wrong.is_none() && compares_values {
+                    let is_known = !self.comparison.with_unknown_form.contains(&message);
+                    if wrong.is_none() && compares_values && is_known {
                         wrong = self.wrong_value(shape, message, &reply, &usual)?;
                     }
                     if wrong.as_ref().is_some_and(|wrong| wrong.doubt.is_none()) {

@@ -123,6 +123,7 @@ impl Browser<'_> {
             Ok(request) => self.exchange(request)?,
             Err(why) => return Ok((Delivery::Rejected(why), Reply::default())),
         };
+        let delivery = progress.interpret(message, delivery, &reply.row);
         if self.leads_to_login(message, &reply) {
             let why = format!("HTTP status {}, which leads to the login page", reply.status);
             return Ok((Delivery::Rejected(why), reply));

@@ -289,7 +289,8 @@ impl Sender {
         }
         let request = Request::Send { message, is_redelivery };
         let answer = ask_sender(self.progress.run, self.is_spare, request)?;
-        Ok(answer.unwrap_or_else(|why| (Delivery::Unknown(why), Row::new())))
+        let (delivery, reply) = answer.unwrap_or_else(|why| (Delivery::Unknown(why), Row::new()));
+        Ok((self.progress.interpret(message, delivery, &reply), reply))
     }
 
     fn failed_without_fault(&self, message: usize, why: &str) -> Error {

@@ -1,11 +1,15 @@
 //! What the threads of a run of an application share.
 
+use crate::cluster::builtin::requests::Delivery;
 use crate::cluster::node::Node;
 use crate::cluster::run::Run;
 use crate::cluster::sandbox::trust;
 use crate::cluster::threads::Lock;
 use aftermath_connectors::{Reply, tls};
-use aftermath_core::application::{Application, ApplicationPlan, OutputLog, PlannedSend, Sent};
+use aftermath_core::application::cells::graphql_error;
+use aftermath_core::application::{
+    Application, ApplicationPlan, OutputLog, PlannedSend, Row, Sent,
+};
 use aftermath_core::servers::Protocol;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::OnceLock;
@@ -79,6 +83,18 @@ impl Progress {
     /// The probe, after the requests of its flow that are held back with it.
     pub fn held_back(&self) -> impl Iterator<Item = &'static PlannedSend> + use<> {
         self.plan.sends[self.load().len()..].iter().chain(&self.plan.probe)
+    }
+
+    /// What an attempt means, given its reply. Errors of GraphQL may pass, or may mean "already done",
+    /// as the status 409 does.
+    pub fn interpret(&self, message: usize, delivery: Delivery, reply: &Row) -> Delivery {
+        let is_usual = self.plan.is_reference || self.plan.with_errors.contains(&message);
+        match graphql_error(reply) {
+            Some(error) if delivery == Delivery::Acknowledged && !is_usual => {
+                Delivery::Conflict(format!("a reply with `errors`: {error}"))
+            }
+            _ => delivery,
+        }
     }
 
     pub fn note_activity(&self) {

@@ -1,0 +1,55 @@
+//! Finds the replies of a form that no run without faults has, such as `{"error": "try again"}` with the
+//! status 200. Whether such an input has taken effect is not known.
+//!
+//! The *form* of a reply is the set of the outermost fields of its body. One that only lacks some of the
+//! usual fields still acknowledges its input.
+
+use crate::expect::expectation::ExpectedOutputs;
+use crate::plan::ReferenceVariation;
+use crate::plan::references::ReferenceRuns;
+use aftermath_core::application::cells::{LOCATION, STATUS};
+use aftermath_core::application::masks::Mask;
+use aftermath_core::application::{Application, Row};
+use aftermath_core::workload::Recorded;
+use std::collections::BTreeSet;
+
+/// The messages whose replies in a run all have such a form.
+pub fn with_unknown_form(
+    application: &Application,
+    run: &Recorded,
+    expectation: &ExpectedOutputs,
+    references: ReferenceRuns,
+) -> Vec<usize> {
+    let mut known = BTreeSet::new();
+    let mut unknown_after = |reference: &Recorded| {
+        for (message, replies) in &reference.application.replies {
+            let input = application.messages[*message].input;
+            known.extend(replies.iter().flat_map(form).map(|field| (input, field)));
+        }
+        let is_unknown = |(message, replies): &(&usize, &Vec<Row>)| {
+            let input = application.messages[**message].input;
+            let ignored = &application.inputs[input].ignored_in_reply;
+            let is_new =
+                |field: String| !ignored.contains(&field) && !known.contains(&(input, field));
+            !ignored.iter().any(|field| field == "*")
+                && replies.iter().all(|it| form(it).any(is_new))
+        };
+        Vec::from_iter(
+            run.application.replies.iter().filter(is_unknown).map(|(message, _)| *message),
+        )
+    };
+    let unknown = unknown_after(&expectation.plain);
+    if unknown.is_empty() {
+        return unknown;
+    }
+    // A repeat may have a form of its own. If that run fails, every reply keeps its usual meaning.
+    let twice = references(&ReferenceVariation::Copies(vec![2; application.messages.len()]));
+    twice.map(|twice| unknown_after(&twice)).unwrap_or_default()
+}
+
+/// A field may be named after an id.
+fn form(reply: &Row) -> impl Iterator<Item = String> {
+    let of_body = reply.keys().filter(|column| ![STATUS, LOCATION].contains(&column.as_str()));
+    let outermost = of_body.filter_map(|column| column.split('.').next());
+    outermost.map(|field| Mask::Numbers { kept: BTreeSet::new() }.apply(field).text)
+}
