@@ -153,6 +153,10 @@ pub trait Connector {
         Ok(Reading { rows: self.read(source)?, omission: None })
     }
 
+    /// Sets the headers with which an `http` output is read. Those that are `borrowed` are sent only
+    /// once the application has refused a request without them.
+    fn set_headers(&mut self, _headers: BTreeMap<String, String>, _are_borrowed: bool) {}
+
     /// Asks what the server holds. `outputs` are those that are read at it, and they are no work.
     fn holdings(&mut self, _outputs: &[&Source]) -> io::Result<Holdings> {
         Ok(Holdings::default())

@@ -220,6 +220,9 @@ pub struct OutputTable {
     pub command: Option<String>,
     /// Reads the rows that a GET of this URL returns: "http://api:8000/orders".
     pub http: Option<String>,
+    /// The headers of that GET, which may have placeholders such as {login.token}. Default: after a
+    /// 401, a 403 or a redirect, the headers and the login of the first request to that host.
+    pub headers: Fields,
     /// Reads the calls that had an effect at a stand-in and match this pattern: "POST /charges".
     pub calls: Option<String>,
     /// Reads the mails that the stand-in `smtp` has accepted for the recipients that match this

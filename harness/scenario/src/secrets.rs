@@ -169,7 +169,9 @@ impl Secrets {
             }
         }
         let messages = spec.application.iter().flat_map(|application| &application.messages);
-        for message in messages {
+        let outputs = spec.application.iter().flat_map(|application| &application.outputs);
+        let reads = outputs.filter_map(|output| Some(&output.access.as_ref()?.request));
+        for message in messages.chain(reads) {
             secrets.add_within(&message.path);
             for (name, value) in &message.headers {
                 secrets.add_named(name, value);
@@ -309,7 +311,9 @@ impl Secrets {
 fn name_in<'p>(path: &'p str, value: &str) -> &'p str {
     let parts: Vec<&str> = path.splitn(4, '.').collect();
     match parts[..] {
-        ["vars", name] | ["servers", _, "settings", name] | ["inputs", _, "headers", name] => name,
+        ["vars", name]
+        | ["servers", _, "settings", name]
+        | ["inputs" | "outputs", _, "headers", name] => name,
         ["nodes" | "servers", _, "vars", name] => name,
         ["inputs", input, ..] => {
             let below = path.strip_prefix(&format!("inputs.{input}."));

@@ -43,6 +43,10 @@ impl Known<'_> {
             let marker = Blank::marker(index);
             let is_only_in_headers =
                 !message.path.contains(&marker) && !message.body.contains(&marker);
+            if is_only_in_headers && message.headers.values().all(|value| !value.contains(&marker))
+            {
+                continue;
+            }
             let value = match self.value(blank, &cookies) {
                 Err(_) if is_only_in_headers && matches!(blank, Blank::Cookie(_)) => {
                     complete.headers.retain(|_, value| !value.contains(&marker));

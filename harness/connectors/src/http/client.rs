@@ -11,6 +11,7 @@ use crate::net;
 use aftermath_core::application::cells::is_beside;
 use aftermath_core::application::{Destination, Message, Reading, Row, Source};
 use percent_encoding::{AsciiSet, CONTROLS, utf8_percent_encode};
+use std::cell::Cell;
 use std::collections::BTreeMap;
 use std::io::{self, BufRead, BufReader, ErrorKind, Read, Write};
 use std::net::TcpStream;
@@ -30,6 +31,9 @@ pub struct Client {
     nodes: Vec<String>,
     port: u16,
     timeout: Duration,
+    /// The further headers of an output, and whether they are needed.
+    headers: BTreeMap<String, String>,
+    sends_headers: Cell<bool>,
 }
 
 struct Response {
@@ -40,7 +44,13 @@ struct Response {
 
 impl Client {
     pub fn new(nodes: &[String], port: u16, context: &Context) -> Client {
-        Client { nodes: nodes.to_vec(), port, timeout: context.timeout }
+        Client {
+            nodes: nodes.to_vec(),
+            port,
+            timeout: context.timeout,
+            headers: BTreeMap::new(),
+            sends_headers: Cell::new(false),
+        }
     }
 
     /// Makes an attempt at the first node. If it fails, the next attempt goes to the next node.
@@ -64,13 +74,22 @@ impl Client {
     }
 
     fn get(&self, node: &str, path: &str) -> Result<Page, SendError> {
-        let headers = BTreeMap::from([("Accept".to_string(), "application/json, */*".to_string())]);
+        let mut headers =
+            if self.sends_headers.get() { self.headers.clone() } else { BTreeMap::new() };
+        if !headers.keys().any(|name| name.eq_ignore_ascii_case("accept")) {
+            headers.insert("Accept".to_string(), "application/json, */*".to_string());
+        }
         let request = Message { path: path.to_string(), headers, ..Message::default() };
         let response = self.exchange(node, "GET", &request)?;
         match response.status {
             200..300 => {
                 let link = response.headers.get("link").map(String::from);
                 Ok(Page { body: response.body, link })
+            }
+            300..=399 | 401 | 403
+                if !self.headers.is_empty() && !self.sends_headers.replace(true) =>
+            {
+                self.get(node, path)
             }
             _ => Err(SendError::Rejected(response.describe())),
         }
@@ -119,6 +138,11 @@ impl Connector for Client {
             response.outcome()
         });
         (outcome, reply)
+    }
+
+    fn set_headers(&mut self, headers: BTreeMap<String, String>, are_borrowed: bool) {
+        self.headers = headers;
+        *self.sends_headers.get_mut() |= !are_borrowed;
     }
 
     fn read(&mut self, source: &Source) -> io::Result<Vec<Row>> {

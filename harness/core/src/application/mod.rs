@@ -177,6 +177,8 @@ pub struct Output {
     /// A command has none.
     pub nodes: Vec<String>,
     pub source: Source,
+    /// How an `http` output is read, if that needs more than its URL.
+    pub access: Option<Access>,
     /// The columns that identify a row; none for a multiset.
     pub key: Vec<String>,
     pub compare: Compare,
@@ -218,6 +220,7 @@ impl Output {
             name: name.to_string(),
             nodes: nodes.to_vec(),
             source,
+            access: None,
             key: Vec::new(),
             compare: Compare::Multiset,
             ignore: Vec::new(),
@@ -244,6 +247,16 @@ impl Output {
     pub fn must_be_empty(&self) -> bool {
         self.rows.as_ref().is_some_and(Vec::is_empty)
     }
+}
+
+/// The headers and the session with which an `http` output is read.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct Access {
+    /// A request that has them, with its login and its blanks.
+    pub request: Message,
+    /// Whether they are those of an input, and are used only once the application has asked for a
+    /// login. What it shows without one may be something else.
+    pub is_borrowed: bool,
 }
 
 /// Where the rows of an output are read.

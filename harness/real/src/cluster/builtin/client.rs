@@ -100,6 +100,11 @@ impl<'a> Client<'a> {
                 serde_json::to_string(&())?
             }
             Request::Poll { outputs } => serde_json::to_string(&self.poll(&outputs))?,
+            Request::SetHeaders { output, headers } => {
+                let access = self.application.outputs[output].access.as_ref();
+                self.outputs[output].set_headers(headers, access.is_some_and(|it| it.is_borrowed));
+                serde_json::to_string(&())?
+            }
             Request::Read { output } => {
                 let source = &self.application.outputs[output].source;
                 serde_json::to_string(&self.outputs[self.connector_of[output]].read_whole(source)?)?

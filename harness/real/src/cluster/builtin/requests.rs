@@ -4,6 +4,7 @@
 use aftermath_connectors::SendError;
 use aftermath_core::application::{Message, Row};
 use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 /// The longest wait of the client for one connection, reply or command.
@@ -24,6 +25,8 @@ pub enum Request {
     /// Compares outputs that are read together with their last reads. The answer is a [`Polled`] for
     /// each.
     Poll { outputs: Vec<usize> },
+    /// Sets the headers with which an output is read from now on. The answer is `()`.
+    SetHeaders { output: usize, headers: BTreeMap<String, String> },
     /// The answer is the `Reading` of an output.
     Read { output: usize },
     /// The answer is the `Holdings` of all servers.

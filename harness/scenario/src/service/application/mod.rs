@@ -8,12 +8,14 @@
 //! | `flows` | an input with several requests, or with a login |
 //! | `blanks` | the placeholders of those, such as `{reply.id}` |
 //! | `outputs` | an output |
+//! | `access` | the headers and the login of an `http` output |
 //! | `discovered` | the changes to discovered outputs |
 //! | `places` | the server or the URL that an input or an output names |
 //! | `redelivery` | the place of the fault `redelivery` |
 //! | `rows` | the rows of an input, generated or from a file |
 //! | `template` | placeholders such as `{n}` |
 
+mod access;
 mod blanks;
 mod discovered;
 mod flows;
@@ -117,8 +119,10 @@ pub fn read(
         let added = entry.as_ref().and_then(|it| inputs::add(it, reader, spec, &mut application));
         are_inputs_valid &= added.is_some();
     }
-    let outputs: Vec<_> =
-        output_entries.iter().map(|entry| outputs::read(entry.as_ref()?, spec)).collect();
+    let outputs: Vec<_> = output_entries
+        .iter()
+        .map(|entry| outputs::read(entry.as_ref()?, spec, &application))
+        .collect();
     if outputs.len() > OUTPUTS_MAX {
         let problem = Problem::new(format!("an application has at most {OUTPUTS_MAX} outputs"));
         settings.key_error("outputs", problem.help("read several tables with one query"));

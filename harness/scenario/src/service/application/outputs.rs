@@ -1,11 +1,11 @@
 //! One table `[outputs.NAME]`.
 
-use super::{places, template};
+use super::{access, places, template};
 use crate::application_sections::{Fields, OutputTable, SOURCES};
 use crate::service::entries::Entry;
 use crate::service::stand_ins;
 use crate::values::Positive;
-use aftermath_core::application::{Compare, Output, Row, Source, View, cells};
+use aftermath_core::application::{Application, Compare, Output, Row, Source, View, cells};
 use aftermath_core::cluster::ClusterSpec;
 use aftermath_systems::protocol::{MILLISECOND, Nanos};
 use aftermath_tables::diagnostic::Problem;
@@ -14,8 +14,8 @@ use serde_json::Value;
 /// Each read of a command starts a process, so a command is read less often.
 const COMMAND_PERIOD_NS: Nanos = 500 * MILLISECOND;
 
-/// Reads an output; `None` after an error.
-pub fn read(entry: &Entry, spec: &ClusterSpec) -> Option<Output> {
+/// Reads an output of an application that has its inputs; `None` after an error.
+pub fn read(entry: &Entry, spec: &ClusterSpec, inputs: &Application) -> Option<Output> {
     let table: OutputTable = entry.parse()?;
     let (kind, text) = entry.kind(SOURCES, "output")?;
     let compare = compare(entry, &table);
@@ -27,11 +27,19 @@ pub fn read(entry: &Entry, spec: &ClusterSpec) -> Option<Output> {
         entry.reject("not_pending", "an output without `sqlite`", "write it in [servers] instead");
     }
     let (nodes, source) = source(entry, &table, kind, text, spec)?;
+    let access = match &source {
+        Source::Http { port, .. } => access::read(entry, &table.headers, (&nodes, *port), inputs),
+        _ => {
+            entry.reject("headers", &format!("`{kind}`"), "only `http` has headers: remove them");
+            None
+        }
+    };
     let default_period_ns = if kind == "command" { COMMAND_PERIOD_NS } else { Output::PERIOD_NS };
     let output = Output {
         name: entry.name.clone(),
         nodes,
         source,
+        access,
         key: table.key,
         compare,
         ignore: table.ignore,

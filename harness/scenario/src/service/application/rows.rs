@@ -46,7 +46,7 @@ impl Cell {
     }
 }
 
-#[derive(Clone)]
+#[derive(Clone, Default)]
 pub struct InputRow {
     /// Its position in the input, counted from 1.
     pub number: usize,

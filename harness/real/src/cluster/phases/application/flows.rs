@@ -142,7 +142,8 @@ impl Browser<'_> {
         Ok(answer.unwrap_or_else(|why| (Delivery::Unknown(why), Reply::default())))
     }
 
-    fn log_in(&self, login: usize) -> Result<Delivery> {
+    /// Makes a login, whose session replaces any earlier one.
+    pub fn log_in(&self, login: usize) -> Result<Delivery> {
         let Progress { run, application, .. } = self.progress;
         let mut replies: Vec<Reply> = Vec::new();
         for request in &application.logins[login].requests {

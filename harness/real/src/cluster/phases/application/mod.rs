@@ -24,11 +24,13 @@
 //! | `overlap` | sends a second input while the work on one is held up |
 //! | `refusals` | sends the refused ones again after the faults |
 //! | `outputs` | polls and reads the outputs |
+//! | `access` | gives an `http` output its headers and its login |
 //! | `staleness` | leaves out the polls that can show nothing new |
 //! | `settle` | decides when the run has waited long enough |
 //! | `caches` | lets the application rebuild the keys that it lacks |
 //! | `stores` | lists the places that have data |
 
+mod access;
 mod ask;
 mod caches;
 mod flows;

@@ -1,5 +1,6 @@
 //! Polls the outputs of an application, to see when their rows arrive, and reads them at the end.
 
+use super::access;
 use super::ask::{ask, ask_patiently};
 use super::progress::Progress;
 use super::staleness::Staleness;
@@ -123,6 +124,7 @@ fn needs_times(progress: &Progress, output: usize) -> Result<bool> {
 
 fn poll(progress: &Progress, group: &[usize]) -> Result<Vec<Polled>> {
     let run = progress.run;
+    access::update(progress, group[0])?;
     let answer = ask(run, run.readers[group[0]], Request::Poll { outputs: group.to_vec() })?;
     Ok(answer.unwrap_or_else(|why| group.iter().map(|_| Err(why.clone())).collect()))
 }
@@ -156,7 +158,15 @@ pub fn read_all(progress: &Progress) -> Result<()> {
 
 fn read(progress: &Progress, output: usize) -> Result<()> {
     let run = progress.run;
-    let reading = ask_patiently::<Reading>(run, run.readers[output], Request::Read { output })?;
+    let ask_for_rows =
+        || ask_patiently::<Reading>(run, run.readers[output], Request::Read { output });
+    access::update(progress, output)?;
+    let mut reading = ask_for_rows()?;
+    if let Err(why) = &reading
+        && access::renew(progress, output, why)?
+    {
+        reading = ask_for_rows()?;
+    }
     if let (Err(why), true) = (&reading, progress.plan.is_reference) {
         return Err(unreadable(progress, output, why));
     }

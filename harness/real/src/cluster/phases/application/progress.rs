@@ -37,6 +37,8 @@ pub struct Sessions {
     pub logins: BTreeMap<usize, Reply>,
     /// For each message that was acknowledged, the replies to all its copies as one.
     pub replies: BTreeMap<usize, Reply>,
+    /// For each `http` output, the headers that its reader has.
+    pub of_outputs: BTreeMap<usize, BTreeMap<String, String>>,
 }
 
 /// How far the inputs have got, as an overlap must know.
