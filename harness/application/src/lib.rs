@@ -34,5 +34,5 @@ mod verdict;
 pub use expect::discovery::discover;
 pub use expect::expectation::ExpectedOutputs;
 pub use expect::programs::recognised_servers;
-pub use plan::references::ReferenceRuns;
+pub use plan::references::{ReferenceRuns, touched_seeds};
 pub use verdict::{ApplicationRun, record};

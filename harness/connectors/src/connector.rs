@@ -1,7 +1,7 @@
 //! What all connectors have in common.
 
 use crate::cookies::{Cookie, add_cookies};
-use aftermath_core::application::{Destination, Message, Reading, Row, Source, Store};
+use aftermath_core::application::{Destination, Message, Reading, Row, Source, Store, Table};
 use aftermath_core::servers::Holdings;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -140,6 +140,17 @@ pub trait Connector {
     /// application could miss.
     fn read(&mut self, source: &Source) -> io::Result<Vec<Row>> {
         Err(cannot_show(source))
+    }
+
+    /// As `read`, for a query, whose records have not become rows yet.
+    fn read_table(&mut self, source: &Source) -> io::Result<Table> {
+        Err(cannot_show(source))
+    }
+
+    /// A text that stays the same for as long as no table changes in the database of a query; `None`
+    /// if the database cannot tell.
+    fn version(&mut self, _source: &Source) -> io::Result<Option<String>> {
+        Ok(None)
     }
 
     /// As `read`, for several outputs of one database.

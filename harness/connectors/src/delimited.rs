@@ -4,7 +4,7 @@
 //! restart begins a second file.
 
 use crate::rows;
-use aftermath_core::application::Row;
+use aftermath_core::application::{Row, Table};
 use aftermath_core::ids::is_hex_id;
 use std::io;
 
@@ -35,7 +35,8 @@ pub fn read(bytes: &[u8], delimiters: &[u8], named: &[String]) -> io::Result<Vec
         columns.push(format!("column_{}", columns.len() + 1));
     }
     let records = records.into_iter().map(|cells| cells.into_iter().map(Some).collect());
-    Ok(rows::from_table(&columns, records.collect()))
+    let records = records.collect();
+    Ok(Table { columns, records }.into_rows().collect())
 }
 
 fn parse(bytes: &[u8], delimiter: u8) -> io::Result<Vec<Vec<String>>> {

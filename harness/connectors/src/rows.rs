@@ -1,9 +1,7 @@
-//! Turns records, JSON documents and the results of queries into rows.
+//! Turns records and JSON documents into rows.
 
 use aftermath_core::application::Row;
-use aftermath_core::application::cells::{
-    BYTE_ORDER_MARK, as_strict_json, free_name, from_element,
-};
+use aftermath_core::application::cells::{BYTE_ORDER_MARK, as_strict_json, from_element};
 use serde_json::value::RawValue;
 use std::borrow::Cow;
 
@@ -81,27 +79,4 @@ fn from_json(bytes: &[u8]) -> Option<Vec<Row>> {
         return None;
     }
     Some(values.into_iter().map(from_element).collect())
-}
-
-/// The rows of a table. A cell that is `None` is NULL.
-pub fn from_table(columns: &[String], records: Vec<Vec<Option<String>>>) -> Vec<Row> {
-    // The names are made distinct first, so that a NULL does not move a later cell to another name.
-    let mut taken = Row::new();
-    let mut names = Vec::new();
-    for column in columns {
-        let name = free_name(&taken, column);
-        taken.insert(name.clone(), String::new());
-        names.push(name);
-    }
-    records.into_iter().map(|cells| from_cells(&names, cells)).collect()
-}
-
-fn from_cells(names: &[String], cells: Vec<Option<String>>) -> Row {
-    let mut row = Row::new();
-    for (name, cell) in names.iter().zip(cells) {
-        if let Some(text) = cell {
-            add_cell(&mut row, name, text);
-        }
-    }
-    row
 }

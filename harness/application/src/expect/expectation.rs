@@ -98,7 +98,7 @@ fn view_of(
     }
     // The inputs may delete the rows that were there before them.
     let had_rows = !log.initial_rows().is_empty();
-    if log.rows.iter().all(is_beside) && !(output.is_discovered && had_rows) {
+    if log.rows.iter().all(is_beside) && !had_rows {
         return Err(format!(
             "is empty even without faults, so no loss could be detected{}",
             why_idle(plain)

@@ -57,16 +57,23 @@ impl RowNumbering<'_> {
 /// are those of a running total.
 fn counts_up(log: &OutputLog, column: &str) -> bool {
     let mut all = Vec::new();
+    let mut seen = BTreeSet::new();
     for change in &log.changes {
         let numbers = change.rows.iter().map(|row| last_number(row.get(column)?));
         let Some(mut numbers) = numbers.collect::<Option<Vec<i64>>>() else { return false };
         numbers.sort_unstable();
-        all.extend(numbers);
+        // The rows from before the load may have gaps, or be only a part of a seed.
+        if change.at_ns == 0 {
+            seen.extend(numbers);
+        } else {
+            all.extend(numbers);
+        }
     }
     // A row that is updated arrives again, with its number.
-    let mut seen = BTreeSet::new();
     all.retain(|number| seen.insert(*number));
-    log.changes.len() > 1 && all.windows(2).all(|pair| pair[0].checked_add(1) == Some(pair[1]))
+    log.changes.len() > 1
+        && !all.is_empty()
+        && all.windows(2).all(|pair| pair[0].checked_add(1) == Some(pair[1]))
 }
 
 /// The number at the end of a cell such as `7` or `ticket:7`.

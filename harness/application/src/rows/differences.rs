@@ -12,7 +12,7 @@
 //! ```
 
 use super::state::{RowSlot, RowsByKey};
-use aftermath_core::application::cells::is_beside;
+use aftermath_core::application::cells::{REMOVED, is_beside};
 use aftermath_core::application::masks::ANY;
 use aftermath_core::application::{Compare, Output, Row, View};
 use aftermath_record::record::Counts;
@@ -113,8 +113,19 @@ impl RowDifferences {
         if view.compare == Compare::Multiset {
             found.add_rows_lost_in_every_version(observed, right);
         }
+        found.restore_seeded_rows();
         found.pair_by_generated_cells(view);
         found
+    }
+
+    /// The mark of a removed row of a seed is the opposite of that row.
+    fn restore_seeded_rows(&mut self) {
+        let take = |rows: &mut Vec<Row>| {
+            Vec::from_iter(rows.extract_if(.., |row| row.remove(REMOVED).is_some()))
+        };
+        let [lost, kept] = [take(&mut self.unexpected), take(&mut self.lost)];
+        self.lost.extend(lost);
+        self.unexpected.extend(kept);
     }
 
     /// Without a key, a row that lacks a generated value would be one lost and one unexpected row.

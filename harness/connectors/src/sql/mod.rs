@@ -21,16 +21,8 @@ pub mod sqlite;
 mod stores;
 
 use crate::connector::SendError;
-use crate::rows;
-use aftermath_core::application::Row;
+use aftermath_core::application::{Row, Table};
 use std::io;
-
-/// The result of one statement that returns rows. A cell that is `None` is NULL.
-#[derive(Default)]
-struct Table {
-    columns: Vec<String>,
-    records: Vec<Vec<Option<String>>>,
-}
 
 /// Something that runs SQL.
 trait Database {
@@ -54,8 +46,7 @@ trait Database {
 
     /// The rows of an output.
     fn rows(&mut self, query: &str) -> io::Result<Vec<Row>> {
-        let table = self.query(query)?;
-        Ok(rows::from_table(&table.columns, table.records))
+        Ok(self.query(query)?.into_rows().collect())
     }
 
     /// The records of a query of our own, in which NULL is an empty text.

@@ -146,10 +146,12 @@ impl Connector for Mysql {
     }
 
     fn read(&mut self, source: &Source) -> io::Result<Vec<Row>> {
-        match source {
-            Source::Sql(query) => self.rows(query),
-            _ => Err(cannot_show(source)),
-        }
+        Ok(self.read_table(source)?.into_rows().collect())
+    }
+
+    fn read_table(&mut self, source: &Source) -> io::Result<Table> {
+        let Source::Sql(query) = source else { return Err(cannot_show(source)) };
+        self.query(query)
     }
 
     fn holdings(&mut self, _outputs: &[&Source]) -> io::Result<Holdings> {

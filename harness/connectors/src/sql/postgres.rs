@@ -7,8 +7,8 @@ use super::holdings::{Dialect, holdings};
 use super::stores::stores;
 use super::{Database, Table, postgres_dump, postgres_login, postgres_wire};
 use crate::connector::{Connector, Context, SendError, Skips, cannot_show, cannot_take};
+use crate::pattern;
 use crate::session::Session;
-use crate::{pattern, rows};
 use aftermath_core::application::{Destination, Message, Row, Source, Store};
 use aftermath_core::servers::{Holdings, Server};
 use std::collections::BTreeMap;
@@ -148,13 +148,18 @@ impl Connector for Postgres {
     }
 
     fn read(&mut self, source: &Source) -> io::Result<Vec<Row>> {
-        match source {
-            Source::Sql(query) => {
-                let (database, query) = split_database(query);
-                self.in_database(database).rows(query)
-            }
-            _ => Err(cannot_show(source)),
-        }
+        Ok(self.read_table(source)?.into_rows().collect())
+    }
+
+    fn read_table(&mut self, source: &Source) -> io::Result<Table> {
+        let Source::Sql(query) = source else { return Err(cannot_show(source)) };
+        let (database, query) = split_database(query);
+        self.in_database(database).query(query)
+    }
+
+    /// The snapshot changes whenever a transaction that has written ends, in any database.
+    fn version(&mut self, _source: &Source) -> io::Result<Option<String>> {
+        Ok(self.records::<1>("select txid_current_snapshot()")?.into_flattened().pop())
     }
 
     /// All queries go in one request. If the server rejects that, each is tried by itself.
@@ -172,7 +177,7 @@ impl Connector for Postgres {
         if let Ok(tables) = all
             && tables.len() == queries.len()
         {
-            let rows_of = |table: Table| Ok(rows::from_table(&table.columns, table.records));
+            let rows_of = |table: Table| Ok(table.into_rows().collect());
             return tables.into_iter().map(rows_of).collect();
         }
         let read = |query| {

@@ -49,6 +49,8 @@ pub struct Sqlite {
     not_pending: Vec<String>,
     timeout: Duration,
     copies: BTreeMap<PathBuf, PrivateCopy>,
+    /// How many copies have been made.
+    copies_made: u64,
 }
 
 impl Sqlite {
@@ -59,6 +61,7 @@ impl Sqlite {
             pattern: pattern.to_string(),
             timeout: context.timeout,
             copies: BTreeMap::new(),
+            copies_made: 0,
         }
     }
 
@@ -80,6 +83,7 @@ impl Sqlite {
             if self.copies.get(&path).is_none_or(|copy| copy.snapshot != snapshot) {
                 let copy = PrivateCopy::new(settle(&path, snapshot, self.timeout)?)?;
                 self.copies.insert(path, copy);
+                self.copies_made += 1;
             }
         }
         Ok(())
@@ -101,6 +105,26 @@ impl Connector for Sqlite {
     fn read(&mut self, source: &Source) -> io::Result<Vec<Row>> {
         self.refresh()?;
         self.query_copies(source)
+    }
+
+    fn read_table(&mut self, source: &Source) -> io::Result<Table> {
+        let Source::Sqlite { query, .. } = source else { return Err(cannot_show(source)) };
+        self.refresh()?;
+        let mut all = Table::default();
+        for copy in self.copies.values_mut() {
+            let Table { columns, mut records } = copy.query(query)?;
+            if !all.columns.is_empty() && all.columns != columns {
+                return Err(io::Error::other("its files have different columns"));
+            }
+            all.columns = columns;
+            all.records.append(&mut records);
+        }
+        Ok(all)
+    }
+
+    fn version(&mut self, _source: &Source) -> io::Result<Option<String>> {
+        self.refresh()?;
+        Ok(Some(format!("{} of {} files", self.copies_made, self.copies.len())))
     }
 
     fn read_each(&mut self, sources: &[&Source]) -> Vec<io::Result<Vec<Row>>> {

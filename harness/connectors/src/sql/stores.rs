@@ -1,7 +1,7 @@
 //! Lists the tables of a database as stores.
 
+use super::Database;
 use super::holdings::Dialect;
-use super::{Database, Table};
 use crate::libraries;
 use aftermath_core::application::{Source, Store};
 use std::collections::BTreeMap;
@@ -24,10 +24,10 @@ pub fn stores(
         let is_plain = name.bytes().all(|byte| byte.is_ascii_lowercase() || byte == b'_')
             && !RESERVED.contains(&name.as_str());
         let query = format!("select * from {}", if is_plain { &name } else { from.trim() });
-        let Table { columns, records } = database
+        let table = database
             .query(&format!("select * from {from}"))
             .map_err(|error| io::Error::other(format!("cannot read `{name}`: {error}")))?;
-        let store = Store::of_records(&name, source_of(query), &columns, records);
+        let store = Store::of_table(&name, source_of(query), table);
         stores.push(Store { is_exempt: libraries::has_table(&name), ..store });
     }
     Ok(stores)

@@ -42,6 +42,9 @@ pub const STATUS: &str = "#status";
 pub const LOCATION: &str = "#location";
 pub const PAGE: &str = "#page";
 
+/// The further column of a row that a large table had before the load, and no longer has.
+pub const REMOVED: &str = "#removed";
+
 /// The only column of the row that stands for a gzip or Parquet file that is not whole. It names the
 /// file and its damage. No reference run may have such a row, so it is always a difference.
 pub const TORN: &str = "#torn";

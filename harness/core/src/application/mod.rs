@@ -9,6 +9,7 @@
 //! | `rows` | the rows of an output, and the part of them that is compared |
 //! | `masks` | the generated parts of a cell |
 //! | `lists` | the elements of a list as rows |
+//! | `table` | the result of a query, and the seeded rows in it that need no comparing |
 //! | `stores` | the places that have data, whether or not an output reads them |
 //! | `readers` | which outputs are read together |
 //! | `run` | the plan of one run, and what it observed |
@@ -21,6 +22,7 @@ pub mod readers;
 mod rows;
 mod run;
 mod stores;
+mod table;
 
 pub use cells::Row;
 pub use flows::{Blank, FlowPart, Login};
@@ -30,6 +32,7 @@ pub use run::{
     Reading, RefusedKey, Sent,
 };
 pub use stores::{Inventory, Store};
+pub use table::{Record, Seed, Table};
 
 use crate::claims::Claims;
 use crate::servers::Server;
@@ -241,6 +244,14 @@ impl Output {
     pub fn period_with(&self, rows: usize) -> Nanos {
         let per_row_ns = if self.has_default_period { Output::PERIOD_PER_ROW_NS } else { 0 };
         self.period_ns.max(per_row_ns * rows as u64)
+    }
+
+    /// Whether the rows of a [seed](Seed) can be hidden without changing what is compared.
+    pub fn may_hide_seed(&self) -> bool {
+        matches!(self.source, Source::Sql(_) | Source::Sqlite { .. })
+            && self.rows.is_none()
+            && !self.is_ordered
+            && self.compare != Compare::Last
     }
 
     /// Whether it looks for rows that no run may have.

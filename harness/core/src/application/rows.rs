@@ -1,6 +1,6 @@
 //! The rows of an output, and the part of them that is compared.
 
-use super::cells::{BESIDE, CALL_NUMBER, FILE, Row, is_beside};
+use super::cells::{BESIDE, CALL_NUMBER, FILE, REMOVED, Row, is_beside};
 use super::lists::{self, INHERITED, is_within};
 use super::masks::Mask;
 use super::{Compare, Output};
@@ -131,6 +131,7 @@ impl View {
         let is_in_list = |column: &String| self.lists.iter().any(|list| is_within(column, list));
         !is_beside(row)
             && (self.compare == Compare::Multiset
+                || row.contains_key(REMOVED)
                 || self.key.iter().any(|column| self.masks.contains_key(column))
                 || is_inheriting(row)
                 || row.keys().any(is_in_list))

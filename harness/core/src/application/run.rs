@@ -38,6 +38,8 @@ pub struct ApplicationPlan {
     pub is_discovery: bool,
     /// It is empty if the scenario has outputs.
     pub discovered: Discovered,
+    /// For each output with a [seed](super::Seed), the rows of that which the inputs change or delete.
+    pub touched: BTreeMap<usize, Vec<Row>>,
     /// The rows that the run waits for, by output; `None` if they are not known.
     pub goals: Vec<Option<Goal>>,
     /// The messages that the reference runs reject. Any other that is refused is sent again later.

@@ -1,8 +1,8 @@
 //! The places in which an application keeps data, whether or not an output reads them.
 
-use super::cells::{DIGEST, add_cell};
+use super::cells::DIGEST;
 use super::masks::Mask;
-use super::{Row, Source};
+use super::{Row, Source, Table};
 use crate::hash::TraceHash;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -71,21 +71,10 @@ impl Store {
         store
     }
 
-    /// The same for the records of a table, in which `None` is NULL.
-    pub fn of_records(
-        name: &str,
-        source: Source,
-        columns: &[String],
-        records: Vec<Vec<Option<String>>>,
-    ) -> Store {
+    /// The same for the result of a query.
+    pub fn of_table(name: &str, source: Source, table: Table) -> Store {
         let mut store = Store::of_size(name, source, 0);
-        for cells in records {
-            let mut row = Row::new();
-            for (column, cell) in columns.iter().zip(cells) {
-                cell.into_iter().for_each(|text| add_cell(&mut row, column, text));
-            }
-            store.add_row(&row);
-        }
+        table.into_rows().for_each(|row| store.add_row(&row));
         store
     }
 

@@ -2,7 +2,7 @@
 
 use super::kind::RecordedKind;
 use aftermath_application::plan::{ReferenceVariation, application_run, reference};
-use aftermath_application::{ApplicationRun, ExpectedOutputs, discover, record};
+use aftermath_application::{ApplicationRun, ExpectedOutputs, discover, record, touched_seeds};
 use aftermath_core::application::cells::{CALL_NUMBER, FILE};
 use aftermath_core::application::{Application, Discovered, Row};
 use aftermath_core::cluster::ClusterSpec;
@@ -110,7 +110,8 @@ impl<'a> ApplicationKind<'a> {
         spec.application.as_ref().unwrap_or(self.application)
     }
 
-    /// The plan with the outputs that a run discovers, if the scenario has none.
+    /// The plan with the outputs that a run discovers, if the scenario has none, and with what its
+    /// inputs change in large ones.
     fn with_outputs(&self, plan: &WorkloadPlan) -> Result<WorkloadPlan, String> {
         let mut plan = plan.clone();
         if self.application.outputs.is_empty() {
@@ -124,6 +125,9 @@ impl<'a> ApplicationKind<'a> {
             own.goals = vec![None; discovered.outputs.len()];
             own.discovered = discovered;
         }
+        // The plain run is made again only if its inputs have changed rows that it had hidden.
+        let plain = self.reference(&plan, &ReferenceVariation::Plain)?;
+        plan.application.get_or_insert_default().touched = touched_seeds(&plain);
         Ok(plan)
     }
 

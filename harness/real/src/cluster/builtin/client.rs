@@ -3,10 +3,13 @@
 
 use super::description;
 use super::requests::{Delivery, NewRows, Polled, Request, TIMEOUT};
+use super::seeded::SeededOutput;
 use crate::cluster::client::answer::GREETING;
 use aftermath_connectors::{Connector, Skips, for_input, for_output, inventory, to_server};
 use aftermath_core::application::masks::{Mask, Masked};
-use aftermath_core::application::{Application, Row, Source, View, counted, readers};
+use aftermath_core::application::{
+    Application, Output, Reading, Row, Source, View, counted, readers,
+};
 use aftermath_core::cluster::ClusterSpec;
 use aftermath_core::servers::{Holdings, Protocol, Server};
 use serde::Deserialize;
@@ -33,6 +36,8 @@ struct Client<'a> {
     outputs: Vec<Box<dyn Connector>>,
     /// For each output, the one whose connector it uses.
     connector_of: Vec<usize>,
+    /// The outputs whose seeds are hidden.
+    seeded: BTreeMap<usize, SeededOutput>,
     /// The rows of each output at its last poll.
     last_read: Vec<Vec<Row>>,
     /// The same without the columns that the scenario ignores.
@@ -79,7 +84,17 @@ impl<'a> Client<'a> {
         let polled = vec![BTreeMap::new(); outputs.len()];
         let last_read = vec![Vec::new(); outputs.len()];
         let connector_of = readers::first_of_each(spec);
-        Client { spec, application, servers, inputs, outputs, connector_of, last_read, polled }
+        Client {
+            spec,
+            application,
+            servers,
+            inputs,
+            outputs,
+            connector_of,
+            seeded: BTreeMap::new(),
+            last_read,
+            polled,
+        }
     }
 
     /// Performs a request, and returns its answer as JSON.
@@ -105,9 +120,15 @@ impl<'a> Client<'a> {
                 self.outputs[output].set_headers(headers, access.is_some_and(|it| it.is_borrowed));
                 serde_json::to_string(&())?
             }
-            Request::Read { output } => {
+            Request::HideSeed { output, touched } => {
                 let source = &self.application.outputs[output].source;
-                serde_json::to_string(&self.outputs[self.connector_of[output]].read_whole(source)?)?
+                let connector = &mut *self.outputs[self.connector_of[output]];
+                self.seeded
+                    .extend(SeededOutput::of(connector, source, &touched).map(|it| (output, it)));
+                serde_json::to_string(&self.seeded.contains_key(&output))?
+            }
+            Request::Read { output, has_seed } => {
+                serde_json::to_string(&self.read(output, has_seed)?)?
             }
             Request::Holdings => serde_json::to_string(&self.holdings()?)?,
             Request::Stores => {
@@ -149,10 +170,32 @@ impl<'a> Client<'a> {
         }
     }
 
+    fn read(&mut self, output: usize, has_seed: bool) -> io::Result<Reading> {
+        let Output { source, is_discovered, .. } = &self.application.outputs[output];
+        let connector = &mut *self.outputs[self.connector_of[output]];
+        match self.seeded.get_mut(&output) {
+            // A discovered output is a table, which no time changes.
+            Some(seeded) => Ok(Reading {
+                rows: seeded.read(connector, source, *is_discovered)?,
+                omission: None,
+            }),
+            None if has_seed => {
+                Err(io::Error::other("its reader has timed out, and lost its first rows"))
+            }
+            None => connector.read_whole(source),
+        }
+    }
+
     fn poll(&mut self, outputs: &[usize]) -> Vec<Polled> {
-        let sources =
-            Vec::from_iter(outputs.iter().map(|it| &self.application.outputs[*it].source));
-        let readings = self.outputs[self.connector_of[outputs[0]]].read_each(&sources);
+        let source_of = |output: &usize| &self.application.outputs[*output].source;
+        let connector = &mut *self.outputs[self.connector_of[outputs[0]]];
+        let small = outputs.iter().filter(|output| !self.seeded.contains_key(output));
+        let mut of_small = connector.read_each(&Vec::from_iter(small.map(source_of))).into_iter();
+        let read = |output: &usize| match self.seeded.get_mut(output) {
+            Some(seeded) => seeded.read(connector, source_of(output), true),
+            None => of_small.next().expect("each has been read"),
+        };
+        let readings = Vec::from_iter(outputs.iter().map(read));
         let compare = |(output, read): (&usize, io::Result<Vec<Row>>)| {
             Ok(self.new_rows(*output, read.map_err(|error| error.to_string())?))
         };
@@ -167,7 +210,7 @@ impl<'a> Client<'a> {
         let is_discovered = self.application.outputs[output].is_discovered;
         let view = View::of(&self.application.outputs[output]);
         let mut rows: Vec<Row> = read.iter().map(|row| view.project(row)).collect();
-        let total = rows.len();
+        let total = self.seeded.get(&output).and_then(|it| it.polled_rows).unwrap_or(rows.len());
         self.last_read[output] = read;
         // A heartbeat in a discovered table is no change, or the run would never get quiet.
         let compared = |row: &Row| if is_discovered { without_times(row) } else { row.clone() };

@@ -8,10 +8,12 @@
 //! |---|---|
 //! | `client` | sends inputs, reads outputs, and asks servers what they hold |
 //! | `server` | the readiness probe and the set-up of a server, and the stand-in |
+//! | `seeded` | reads an output that is large before the load |
 //! | `requests` | what the controller asks of the client, and what it gets back |
 //! | `description` | the file from which these programs learn about the cluster |
 
 pub mod client;
 pub mod description;
 pub mod requests;
+mod seeded;
 pub mod server;

@@ -22,13 +22,17 @@ pub enum Request {
     Exchange(Box<Message>),
     /// Lets each input try its second node first from now on. The answer is `()`.
     UseOtherNodes,
+    /// Hides the present rows of an output from now on if they are many, except for the `touched` ones.
+    /// The answer is whether they are.
+    HideSeed { output: usize, touched: Vec<Row> },
     /// Compares outputs that are read together with their last reads. The answer is a [`Polled`] for
     /// each.
     Poll { outputs: Vec<usize> },
     /// Sets the headers with which an output is read from now on. The answer is `()`.
     SetHeaders { output: usize, headers: BTreeMap<String, String> },
-    /// The answer is the `Reading` of an output.
-    Read { output: usize },
+    /// The answer is the `Reading` of an output. It fails if the output `has_seed`, and the client has
+    /// been restarted since it hid that.
+    Read { output: usize, has_seed: bool },
     /// The answer is the `Holdings` of all servers.
     Holdings,
     /// The answer is the `Inventory`.
@@ -46,7 +50,7 @@ pub type Polled = Result<Option<NewRows>, String>;
 #[derive(Debug, Serialize, Deserialize)]
 pub struct NewRows {
     pub rows: Vec<Row>,
-    /// The number of all its rows.
+    /// The number of rows that each poll must read.
     pub total: usize,
 }
 

@@ -7,7 +7,6 @@
 use super::ask::ask_patiently;
 use super::inputs::Sender;
 use super::progress::Progress;
-use crate::cluster::builtin::requests::Request;
 use crate::error::Result;
 use aftermath_core::application::{Destination, Goal, Reading, Row, Source};
 use std::collections::BTreeSet;
@@ -39,7 +38,7 @@ pub fn refill(progress: &Progress, sender: &Sender) -> Result<()> {
     }
     for (output, goal) in incomplete {
         let Ok(Reading { rows, .. }) =
-            ask_patiently(run, run.readers[output], Request::Read { output })?
+            ask_patiently(run, run.readers[output], progress.read_request(output))?
         else {
             continue;
         };

@@ -45,8 +45,22 @@ pub fn watched_groups(progress: &Progress) -> Vec<Vec<usize>> {
 
 /// Notes the rows that the outputs have before any input. An output may not exist yet.
 pub fn read_initial_rows(progress: &Progress) -> Result<()> {
-    let read = |group: Vec<usize>| poll_untimed(progress, &group);
+    let read = |group: Vec<usize>| {
+        group.iter().try_for_each(|output| hide_seed(progress, *output))?;
+        poll_untimed(progress, &group)
+    };
     in_parallel(groups(progress, |_| ()), read).into_iter().collect()
+}
+
+fn hide_seed(progress: &Progress, output: usize) -> Result<()> {
+    let Progress { run, application, plan, .. } = progress;
+    if application.outputs[output].may_hide_seed() {
+        let touched = plan.touched.get(&output).cloned().unwrap_or_default();
+        if ask(run, run.readers[output], Request::HideSeed { output, touched })? == Ok(true) {
+            progress.seeded.lock().insert(output);
+        }
+    }
+    Ok(())
 }
 
 /// Polls some outputs until the run is over. A failed read shows nothing new, as for any other reader.
@@ -115,7 +129,7 @@ fn needs_times(progress: &Progress, output: usize) -> Result<bool> {
     }
     match &progress.plan.goals[output] {
         Some(goal) if has_probed => {
-            let reading = ask::<Reading>(run, run.readers[output], Request::Read { output })?;
+            let reading = ask::<Reading>(run, run.readers[output], progress.read_request(output))?;
             Ok(!reading.is_ok_and(|reading| goal.is_met(&reading.rows)))
         }
         goal => Ok(goal.is_some()),
@@ -159,7 +173,7 @@ pub fn read_all(progress: &Progress) -> Result<()> {
 fn read(progress: &Progress, output: usize) -> Result<()> {
     let run = progress.run;
     let ask_for_rows =
-        || ask_patiently::<Reading>(run, run.readers[output], Request::Read { output });
+        || ask_patiently::<Reading>(run, run.readers[output], progress.read_request(output));
     access::update(progress, output)?;
     let mut reading = ask_for_rows()?;
     if let Err(why) = &reading

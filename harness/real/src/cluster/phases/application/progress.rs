@@ -1,6 +1,6 @@
 //! What the threads of a run of an application share.
 
-use crate::cluster::builtin::requests::Delivery;
+use crate::cluster::builtin::requests::{Delivery, Request};
 use crate::cluster::node::Node;
 use crate::cluster::run::Run;
 use crate::cluster::sandbox::trust;
@@ -28,6 +28,8 @@ pub struct Progress {
     pub is_over: AtomicBool,
     pub turns: Lock<Turns>,
     pub sessions: Lock<Sessions>,
+    /// The outputs whose readers hide their seeds.
+    pub seeded: Lock<BTreeSet<usize>>,
 }
 
 /// What the application has answered to logins and to the requests of flows.
@@ -73,6 +75,7 @@ impl Progress {
             is_over: AtomicBool::new(false),
             turns: Lock::default(),
             sessions: Lock::default(),
+            seeded: Lock::default(),
         }
     }
 
@@ -97,6 +100,11 @@ impl Progress {
             }
             _ => delivery,
         }
+    }
+
+    /// The request for all rows of an output.
+    pub fn read_request(&self, output: usize) -> Request {
+        Request::Read { output, has_seed: self.seeded.lock().contains(&output) }
     }
 
     pub fn note_activity(&self) {
