@@ -57,7 +57,12 @@ pub fn explain(comparison: &RunComparison, group: &[usize]) -> Result<ExplainedO
         results.iter().any(|result| result.outputs[place].differences.violations(output) == 0)
     };
     let is_mixed = group.iter().enumerate().all(fits_some_order);
-    let nearest = results.into_iter().min_by_key(|result| comparison.violations_in(group, result));
+    // An order that gives the right rows, and only other replies, says more about the bug.
+    let has_wrong_rows =
+        |it: &ExplainedOutputs| it.outputs.iter().all(|it| it.differences.misplaced.is_none());
+    let nearest = results
+        .into_iter()
+        .min_by_key(|it| (comparison.violations_in(group, it), has_wrong_rows(it)));
     let mut nearest = nearest.expect("there is an order");
     if first.held != first.rival
         && pairs.len() == 1
