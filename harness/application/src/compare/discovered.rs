@@ -18,8 +18,7 @@ use crate::plan::ReferenceVariation;
 use crate::plan::references::final_rows;
 use crate::rows::differences::{RowDifferences, WrongRow, differing_columns, keyed};
 use crate::rows::wording;
-use aftermath_core::application::{Output, Row, Source, View};
-use aftermath_core::workload::Recorded;
+use aftermath_core::application::{Output, OutputLog, Row, Source, View};
 use aftermath_record::words::plural;
 use std::collections::BTreeSet;
 
@@ -31,8 +30,8 @@ pub struct DiscoveredOutput<'a> {
     pub comparison: &'a RunComparison<'a>,
     /// Its index.
     pub number: usize,
-    /// The run without faults that it was compared with.
-    pub right: &'a Recorded,
+    /// Those of the run without faults that it was compared with.
+    pub copies: &'a [u32],
 }
 
 impl DiscoveredOutput<'_> {
@@ -107,7 +106,8 @@ impl DiscoveredOutput<'_> {
             return Ok(None);
         }
         let text = wording::wrong_row(wrong);
-        let twice = self.comparison.with_copies(&vec![2; self.right.application.sent.len()])?;
+        let further = self.copies.iter().map(|count| if *count == 0 { 0 } else { count + 1 });
+        let twice = self.comparison.with_copies(&Vec::from_iter(further))?;
         let repeated = view.reduce(final_rows(&twice, self.number));
         let is_by_repeat =
             repeated.contains(&wrong.observed) || (!is_initial && is_towards(wrong, &repeated));
@@ -119,8 +119,10 @@ impl DiscoveredOutput<'_> {
             )));
         }
         let columns = differing_columns(&wrong.observed, &wrong.expected);
+        let right = self.comparison.with_copies(self.copies)?;
+        let log = &right.application.outputs[self.number];
         let is_trace =
-            !is_initial && columns.iter().all(|it| self.may_record_fault(view, wrong, it));
+            !is_initial && columns.iter().all(|it| self.may_record_fault(view, log, wrong, it));
         Ok(is_trace.then(|| {
             let quoted = columns.iter().map(|column| format!("{:?}", wording::column(column)));
             format!(
@@ -135,8 +137,13 @@ impl DiscoveredOutput<'_> {
 
     /// Whether a column names a node, or is the same in all rows that the inputs write without faults,
     /// and has grown or been filled in.
-    fn may_record_fault(&self, view: &View, wrong: &WrongRow, column: &str) -> bool {
-        let log = &self.right.application.outputs[self.number];
+    fn may_record_fault(
+        &self,
+        view: &View,
+        log: &OutputLog,
+        wrong: &WrongRow,
+        column: &str,
+    ) -> bool {
         let initial = BTreeSet::from_iter(view.reduce(log.initial_rows()));
         let mut written = view.reduce(&log.rows);
         written.retain(|row| !initial.contains(row));

@@ -82,7 +82,7 @@ impl RunComparison<'_> {
             row_order::check(self, *number, &right, compared);
             row_files::check(self, *number, &right, compared);
             if self.outputs()[*number].lacks_guarantee {
-                DiscoveredOutput { comparison: self, number: *number, right: &right }
+                DiscoveredOutput { comparison: self, number: *number, copies: &chosen.copies }
                     .excuse(compared)?;
             }
         }
@@ -178,7 +178,7 @@ impl RunComparison<'_> {
     ///
     /// | rank | the chosen trial has |
     /// |---|---|
-    /// | 0 | no certain violation: none that another order or pending work could explain |
+    /// | 0 | no certain violation: none that another order, pending work or a repeat could explain |
     /// | 1 | the fewest violations |
     /// | 2 | no doubtful link |
     /// | 3 | the fewest differences, including those that the guarantees allow |
@@ -201,6 +201,21 @@ impl RunComparison<'_> {
         if ranks.len() > 1 && ranks.iter().all(|[violations, ..]| *violations > 0) {
             for (rank, trial) in ranks.iter_mut().zip(&trials.list) {
                 let mut certain = excuses.without_order(&trial.differences)?;
+                for (number, found) in group.iter().copied().zip(&mut certain) {
+                    if self.outputs()[number].lacks_guarantee {
+                        let view =
+                            excuses.shape.views[number].clone().expect("the group has views");
+                        let mut compared = OutputDiff {
+                            view,
+                            differences: found.clone(),
+                            from_resends: 0,
+                            doubt: None,
+                        };
+                        DiscoveredOutput { comparison: self, number, copies: &trial.copies }
+                            .excuse(&mut compared)?;
+                        *found = compared.differences;
+                    }
+                }
                 if self.is_pending {
                     certain = certain.iter().map(RowDifferences::while_pending).collect();
                 }
