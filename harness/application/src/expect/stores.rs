@@ -2,7 +2,7 @@
 //!
 //! Only runs decide that, and neither the name nor the size of a store does.
 
-use aftermath_core::application::{Channel, Observation, Source, Store};
+use aftermath_core::application::{Channel, Observation, Row, Source, Store};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// One store at several times or in several runs, in each of which it may be missing.
@@ -72,6 +72,25 @@ pub fn depending_on_inputs<'a>(
     };
     let all = versions([&plain.stores, &shifted.stores, &without.stores]);
     all.into_iter().filter(depends).map(|(store, _)| store).collect()
+}
+
+/// Whether a store has the id of each input, and beside that only constants and generated values. The
+/// arguments after it are its versions in the other runs of [`depending_on_inputs`].
+pub fn has_only_ids(ids: &[&String], plain: &Store, [shifted, without]: Versions<2>) -> bool {
+    let rows = Vec::from_iter(ids.iter().map(|id| Row::from([(String::new(), String::clone(id))])));
+    let of_ids = Store::of_rows("", plain.source.clone(), &rows).digests.into_values().next();
+    let noise = changes([Some(plain), shifted]);
+    // A digest is a sum over the rows.
+    let is_constant = |column: &String, digest: u64| {
+        without.filter(|it| it.size < plain.size).is_some_and(|it| {
+            it.digests.get(column).map(|own| own.wrapping_mul(plain.size))
+                == Some(digest.wrapping_mul(it.size))
+        })
+    };
+    let telling = plain.digests.iter().filter(|(column, digest)| {
+        !noise.contains(&Some(*column)) && !is_constant(column, **digest)
+    });
+    telling.map(|(_, digest)| *digest).eq(of_ids)
 }
 
 /// "the table `orders` of db", "the calls `POST /mails` to mail".

@@ -6,7 +6,7 @@
 //! | without these inputs, the outputs are | and the stores are | then |
 //! |---|---|---|
 //! | different | | they show after all |
-//! | the same | the same | they are filtered out or overwritten |
+//! | the same | the same, apart from a list of all their ids | they are filtered out or overwritten |
 //! | the same | different | their loss could not be seen: inconclusive |
 
 use crate::compare::comparison::RunComparison;
@@ -163,6 +163,21 @@ impl Check<'_> {
         (lag_ns >= shortest_ns && gap_ns * load.len() as u64 <= limit_ns).then_some(gap_ns)
     }
 
+    /// Whether a store only remembers which inputs have come, in order to drop repeats. No output has ever
+    /// shown such an id, so it is not what an output reads a part of.
+    fn is_inbox(&self, store: &Store, without: &Recorded) -> bool {
+        let RunComparison { application, expectation, .. } = self.comparison;
+        let mentions = InputMentions::of(application);
+        let logs = &expectation.plain.application.outputs;
+        let mut changes = logs.iter().flat_map(|log| &log.changes);
+        let ids = Vec::from_iter(application.messages.iter().map(|message| &message.id));
+        let others =
+            [&*expectation.shifted, without].map(|run| store.among(&run.application.stores));
+        store.readers.is_empty()
+            && stores::has_only_ids(&ids, store, others)
+            && changes.all(|change| mentions.in_rows(&change.rows).is_empty())
+    }
+
     /// Makes the run without these messages. If it fails, other inputs depend on them.
     fn control(&self, messages: &[usize]) -> Control {
         let RunComparison { application, expectation, .. } = self.comparison;
@@ -180,7 +195,9 @@ impl Check<'_> {
         };
         let [plain, shifted] = [&expectation.plain, &expectation.shifted].map(|it| &it.application);
         let mut hidden = stores::depending_on_inputs(plain, shifted, &without.application);
-        hidden.retain(|store| !store.is_input && !is_overwritten(store));
+        hidden.retain(|store| {
+            !store.is_input && !is_overwritten(store) && !self.is_inbox(store, &without)
+        });
         let mut hidden = places::of(hidden);
         hidden.retain(|place| application.adjustments.get(&place.name) != Some(&None));
         let id = &application.messages[*first].id;
