@@ -71,14 +71,15 @@ impl Check<'_> {
         })
     }
 
-    /// The slot whose rows a slot points at. In a certain link, their names must say so.
+    /// The slot whose rows a slot points at, as far as their names tell. Without that, the
+    /// guarantee alone decides, and allows a further copy to have fresh ids.
     fn target_of(&self, slot: &RowSlot) -> Option<&RowSlot> {
         let mut others = self.link.owners.iter().filter(|owner| owner.output != slot.output);
         let is_own_id = is_id(&slot.column) || is_call_number(slot);
         others.find(|owner| {
             let is_named = is_id(&owner.column)
                 || names_output(&slot.column, &self.outputs[owner.output].name);
-            !is_own_id && (is_named || !self.link.is_certain)
+            !is_own_id && is_named
         })
     }
 
