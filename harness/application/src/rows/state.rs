@@ -4,6 +4,7 @@ use super::spare_files::without_spare_files;
 use aftermath_core::application::masks::Mask;
 use aftermath_core::application::{Generated, Row, View};
 use aftermath_core::workload::Recorded;
+use sha2::{Digest, Sha256};
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
@@ -84,7 +85,26 @@ impl OutputState {
                 copies.push(Rc::unwrap_or_clone(shown));
             }
         }
+        state.reverse_hashes();
         state
+    }
+
+    /// Replaces the SHA-256 of a generated value by that value, so that the stored hash of a token is
+    /// linked to the token in a mail.
+    fn reverse_hashes(&mut self) {
+        let all = || self.values.values().flatten().map(|(value, _)| value);
+        if !all().any(|value| value.len() == 2 * Sha256::output_size()) {
+            return;
+        }
+        let hash_of =
+            |value: &String| Sha256::digest(value).iter().map(|it| format!("{it:02x}")).collect();
+        let originals: BTreeMap<String, String> =
+            all().map(|it| (hash_of(it), it.clone())).collect();
+        for (value, _) in self.values.values_mut().flatten() {
+            if let Some(original) = originals.get(value) {
+                value.clone_from(original);
+            }
+        }
     }
 
     pub fn values_in(&self, slot: &RowSlot) -> &[(String, Rc<Row>)] {
