@@ -96,10 +96,8 @@ impl OutputState {
         if !all().any(|value| value.len() == 2 * Sha256::output_size()) {
             return;
         }
-        let hash_of =
-            |value: &String| Sha256::digest(value).iter().map(|it| format!("{it:02x}")).collect();
         let originals: BTreeMap<String, String> =
-            all().map(|it| (hash_of(it), it.clone())).collect();
+            all().map(|it| (sha256(it), it.clone())).collect();
         for (value, _) in self.values.values_mut().flatten() {
             if let Some(original) = originals.get(value) {
                 value.clone_from(original);
@@ -110,4 +108,9 @@ impl OutputState {
     pub fn values_in(&self, slot: &RowSlot) -> &[(String, Rc<Row>)] {
         self.values.get(slot).map_or(&[], Vec::as_slice)
     }
+}
+
+/// The digest of a text in hexadecimal digits, as programs store it.
+pub fn sha256(text: &str) -> String {
+    Sha256::digest(text).iter().map(|byte| format!("{byte:02x}")).collect()
 }

@@ -44,13 +44,17 @@ impl RunComparison<'_> {
         let sent = self.run.application.sent.iter().enumerate();
         let late = sent.filter(|(_, sent)| sent.is_late && sent.acknowledged_ns.is_some());
         let late: Vec<usize> = late.map(|(message, _)| message).collect();
-        if late.is_empty() || is_right(&in_order) {
+        if late.is_empty() || (is_right(&in_order) && in_order.doubt.is_none()) {
             return Ok(in_order);
         }
         // The order in which the inputs were sent again counts only if it explains everything.
         // Without its reference runs, that stays open, so nothing may accuse the application.
         let as_sent = RunComparison { late: &late, ..*self }.explain_in_one_order(group)?;
-        Ok(if is_right(&as_sent) { as_sent } else { in_order })
+        Ok(if is_right(&as_sent) && (as_sent.doubt.is_none() || !is_right(&in_order)) {
+            as_sent
+        } else {
+            in_order
+        })
     }
 
     fn explain_in_one_order(&self, group: &[usize]) -> Result<ExplainedOutputs, String> {
@@ -86,22 +90,18 @@ impl RunComparison<'_> {
                     .excuse(compared)?;
             }
         }
-        // Step 6 is made for one group: the outputs that must agree with the inputs, if there are any.
-        let outputs_with_rows =
-            (0..self.outputs().len()).filter(|it| !self.outputs()[*it].must_be_empty());
-        let leading = outputs_with_rows.min_by_key(|it| self.outputs()[*it].is_independent);
+        let mut each = group.iter().zip(&outputs);
+        let has_right_rows = is_explained
+            && each.all(|(number, it)| it.differences.violations(&self.outputs()[*number]) == 0);
         let mut doubt = None;
-        if is_explained && leading.is_some_and(|number| group.contains(&number)) {
+        if has_right_rows {
+            let has_same_rows = outputs.iter().all(|compared| compared.differences.count() == 0);
             doubt = self.with_search(&shape, group, |search| {
-                let mut each = group.iter().zip(&outputs);
-                if each.any(|(number, it)| it.differences.violations(&self.outputs()[*number]) > 0)
-                {
-                    return Ok(None);
-                }
                 let explains =
                     |state: &OutputState| self.violations(group, &search.differences(state)) == 0;
+                let copies = search.copies;
                 let check =
-                    ReplyCheck { comparison: self, shape: &shape, group, copies: search.copies };
+                    ReplyCheck { comparison: self, shape: &shape, group, copies, has_same_rows };
                 check.apply(&mut outputs, &chosen.copies, explains)
             })?;
         }

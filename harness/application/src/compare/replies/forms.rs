@@ -2,7 +2,8 @@
 //! status 200. Whether such an input has taken effect is not known.
 //!
 //! The *form* of a reply is the set of the outermost fields of its body. One that only lacks some of the
-//! usual fields still acknowledges its input.
+//! usual fields still acknowledges its input, and so does one that only adds to them. So does any reply
+//! to the last input: the faults have healed by then, and its rows are owed.
 
 use crate::expect::expectation::ExpectedOutputs;
 use crate::plan::ReferenceVariation;
@@ -31,7 +32,11 @@ pub fn with_unknown_form(
             let ignored = &application.inputs[input].ignored_in_reply;
             let is_new =
                 |field: String| !ignored.contains(&field) && !known.contains(&(input, field));
-            !ignored.iter().any(|field| field == "*")
+            let usual = expectation.plain.application.replies.get(message).map(|it| &it[0]);
+            let is_success = |reply: &Row| usual.is_some_and(|usual| has_all_of(reply, usual));
+            **message < application.load().len()
+                && !replies.iter().any(is_success)
+                && !ignored.iter().any(|field| field == "*")
                 && replies.iter().all(|it| form(it).any(is_new))
         };
         Vec::from_iter(
@@ -52,4 +57,12 @@ fn form(reply: &Row) -> impl Iterator<Item = String> {
     let of_body = reply.keys().filter(|column| ![STATUS, LOCATION].contains(&column.as_str()));
     let outermost = of_body.filter_map(|column| column.split('.').next());
     outermost.map(|field| Mask::Numbers { kept: BTreeSet::new() }.apply(field).text)
+}
+
+/// Whether a reply has all fields of the usual one, apart from their numbers and ids, and that has any.
+fn has_all_of(reply: &Row, usual: &Row) -> bool {
+    let masked = |cell: &String| Mask::Numbers { kept: BTreeSet::new() }.apply(cell).text;
+    let is_kept =
+        |(column, cell): (&String, &String)| reply.get(column).map(masked) == Some(masked(cell));
+    form(usual).next().is_some() && usual.iter().all(is_kept)
 }

@@ -1,42 +1,35 @@
 //! Checks that the replies of a run fit a run without faults that explains its rows.
 //!
 //! Two guests who are both told that the one seat is theirs leave the same row as one who is. So each
-//! reply that acknowledges an input is compared with the reply to that input in the reference run. If
-//! the input was sent more than once, each field may also be that of a repeat without faults.
+//! reply that acknowledges an input is compared with the reply to that input in the reference run.
 //!
-//! | a reply | the run is |
+//! | question | file |
 //! |---|---|
-//! | lacks a [tie](ties) to a row | broken, unless a repeat lacks it too and no guarantee is end to end |
-//! | has another value that may depend on timing, on the process or on a cache | inconclusive |
-//! | has any other wrong value | broken |
-//! | has a [form](forms) of its own | judged by its rows, as after an unknown outcome |
+//! | Which fields of a reply can be compared? | `shape` |
+//! | Does it have the generated values of its rows? | `ties` |
+//! | Does it have the right values otherwise? | `values` |
+//! | Does it acknowledge its input at all? | `forms` |
 
 pub mod forms;
 mod shape;
 mod ties;
+mod values;
 
 use super::comparison::{OutputDiff, RunComparison};
 use super::copies::PossibleCopies;
-use crate::expect::columns::ColumnNames;
 use crate::expect::shape::OutputShape;
-use crate::guesses::NameGuess;
-use crate::plan::ReferenceVariation;
 use crate::rows::differences::MisplacedRow;
-use crate::rows::state::{OutputState, RowSlot};
-use crate::rows::wording;
+use crate::rows::state::OutputState;
 use aftermath_core::application::Row;
-use aftermath_core::application::cells::PAGE;
-use aftermath_core::application::masks::ANY;
 use aftermath_core::workload::Recorded;
-use aftermath_judge::history::shorten;
-use shape::{ReplyShape, cells_in, replies_to};
-use std::collections::BTreeSet;
-use ties::{Field, Tie, fields_of, ties_of};
+use shape::{ReplyShape, replies_to};
+use std::sync::Arc;
 
 /// A reply that the reference run does not explain.
 struct WrongReply {
     message: usize,
-    column: String,
+    /// The field that the scenario could ignore, if one is to blame.
+    column: Option<String>,
     /// It follows "the reply to orders-3".
     text: String,
     /// The output whose row it should fit.
@@ -45,12 +38,27 @@ struct WrongReply {
     doubt: Option<&'static str>,
 }
 
+/// The replies to one message, with all that they are compared with.
+struct MessageReplies<'a> {
+    check: &'a ReplyCheck<'a>,
+    shape: &'a ReplyShape,
+    message: usize,
+    replies: Vec<Row>,
+    /// The reply to its first delivery in the reference run.
+    usual: Row,
+    /// The end states of the judged run and of that reference run.
+    observed: &'a OutputState,
+    expected: &'a OutputState,
+}
+
 pub struct ReplyCheck<'a> {
     pub comparison: &'a RunComparison<'a>,
     pub shape: &'a OutputShape,
     /// The indices of the outputs that were explained together.
     pub group: &'a [usize],
     pub copies: &'a PossibleCopies,
+    /// Whether those have neither a loss nor a duplicate that their guarantees allow.
+    pub has_same_rows: bool,
 }
 
 impl ReplyCheck<'_> {
@@ -66,19 +74,20 @@ impl ReplyCheck<'_> {
         chosen: &[u32],
         explains: impl Fn(&OutputState) -> bool,
     ) -> Result<Option<String>, String> {
-        let RunComparison { application, expectation, .. } = self.comparison;
+        let RunComparison { application, expectation, run, .. } = self.comparison;
+        if run.application.replies.is_empty() {
+            return Ok(None);
+        }
         let inputs = 0..application.inputs.len();
         let shapes =
             Vec::from_iter(inputs.filter_map(|it| ReplyShape::of(application, it, expectation)));
-        // A loss or a duplicate that a guarantee allows may show in any later reply, as in a total.
-        let has_same_rows = outputs.iter().all(|compared| compared.differences.count() == 0);
-        let mut wrong = self.first_wrong(&shapes, chosen, has_same_rows)?;
+        let mut wrong = self.first_wrong(&shapes, chosen)?;
         // A doubtful input may have had an effect that only later replies show.
         for copies in [self.copies.most(), self.copies.fewest()] {
             if wrong.is_some()
                 && copies != chosen
                 && explains(&self.shape.state_of(&*self.comparison.with_copies(&copies)?))
-                && self.first_wrong(&shapes, &copies, has_same_rows)?.is_none()
+                && self.first_wrong(&shapes, &copies)?.is_none()
             {
                 wrong = None;
             }
@@ -89,11 +98,13 @@ impl ReplyCheck<'_> {
         let message = &application.messages[message];
         let text = format!("the reply to {} {text}", message.id);
         let input = &application.inputs[message.input].name;
-        let line = format!("`ignore_reply = [{column:?}]` in [inputs.{input}]");
+        let ignored = column.as_deref().unwrap_or("*");
+        let line = format!("`ignore_reply = [{ignored:?}]` in [inputs.{input}]");
         if let Some(why) = doubt {
             return Ok(Some(format!("{text}, but {why}; if that is right, write {line}")));
         }
-        let remedy = format!("if {column} in a reply may differ after a fault, write {line}");
+        let what = column.map_or(String::new(), |column| format!("{column} in "));
+        let remedy = format!("if {what}a reply may differ after a fault, write {line}");
         let place = self.group.iter().position(|number| Some(*number) == output).unwrap_or(0);
         outputs[place].differences.misplaced = Some(MisplacedRow { text, remedy });
         Ok(None)
@@ -105,177 +116,98 @@ impl ReplyCheck<'_> {
         &self,
         shapes: &[ReplyShape],
         copies: &[u32],
-        compares_values: bool,
     ) -> Result<Option<WrongReply>, String> {
         let RunComparison { run, expectation, .. } = self.comparison;
-        if shapes.is_empty() {
-            return Ok(None);
-        }
         let right = self.comparison.with_copies(copies)?;
         let runs = [*run, &right, &expectation.plain, &expectation.shifted];
         let [observed, expected, plain, shifted] = &runs.map(|run| self.shape.state_of(run));
-        let mut first = None;
+        let mut all = Vec::from_iter(self.wrongly_accepted(&right));
         for shape in shapes {
             // Two serial ids may be equal by chance, but not in both of these runs.
             let steady =
-                &places_of_ties(shape, runs[2], plain) & &places_of_ties(shape, runs[3], shifted);
+                &ties::places(shape, runs[2], plain) & &ties::places(shape, runs[3], shifted);
             for message in shape.messages.iter().copied() {
                 let Some(usual) = replies_to(&right, message).into_iter().next() else { continue };
-                let mut owed = ties_of(shape, &usual, expected);
-                owed.retain(|tie| {
-                    self.is_owed(tie) && steady.contains(&(tie.field.clone(), tie.slot.clone()))
-                });
-                for reply in replies_to(run, message) {
-                    let mut wrong = self.broken_tie(shape, message, &reply, &owed, observed)?;
-                    let is_known = !self.comparison.with_unknown_form.contains(&message);
-                    if wrong.is_none() && compares_values && is_known {
-                        wrong = self.wrong_value(shape, message, &reply, &usual)?;
-                    }
-                    if wrong.as_ref().is_some_and(|wrong| wrong.doubt.is_none()) {
-                        return Ok(wrong);
-                    }
-                    first = first.or(wrong);
+                let replies = replies_to(run, message);
+                let own = MessageReplies {
+                    check: self,
+                    shape,
+                    message,
+                    replies,
+                    usual,
+                    observed,
+                    expected,
+                };
+                all.extend(own.broken_tie(&steady)?);
+                if self.is_leading() {
+                    all.extend(own.wrong_values()?);
                 }
             }
         }
-        Ok(first)
+        Ok(all.into_iter().min_by_key(|wrong| wrong.doubt.is_some()))
     }
 
-    fn is_owed(&self, tie: &Tie) -> bool {
-        let output = &self.comparison.outputs()[tie.slot.output];
-        self.group.contains(&tie.slot.output) && !output.claims.guarantee().gap
+    /// Whether the group has the outputs that must agree with the inputs, or else is the first. An
+    /// independent output may be explained by other copies, which says nothing about the replies.
+    fn is_leading(&self) -> bool {
+        let outputs = self.comparison.outputs();
+        let with_rows = (0..outputs.len()).filter(|number| !outputs[*number].must_be_empty());
+        let first = with_rows.min_by_key(|number| outputs[*number].is_independent);
+        first.is_some_and(|number| self.group.contains(&number))
     }
 
-    fn is_repeated(&self, message: usize) -> bool {
-        self.copies.most()[message] > 1
-    }
-
-    fn broken_tie(
-        &self,
-        shape: &ReplyShape,
-        message: usize,
-        reply: &Row,
-        owed: &BTreeSet<Tie>,
-        observed: &OutputState,
-    ) -> Result<Option<WrongReply>, String> {
-        let fields = fields_of(shape, reply);
-        let kept = ties_of(shape, reply, observed);
-        let mut missing =
-            Vec::from_iter(owed.difference(&kept).filter(|it| fields.contains(&it.field)));
-        if !missing.is_empty() && self.is_repeated(message) {
-            let repeating = self.comparison.with_copies(&self.copies.most())?;
-            let state = self.shape.state_of(&repeating);
-            for other in replies_to(&repeating, message) {
-                let (fields, kept) = (fields_of(shape, &other), ties_of(shape, &other, &state));
-                missing.retain(|tie| {
-                    self.comparison.is_end_to_end(tie.slot.output)
-                        || kept.contains(tie)
-                        || !fields.contains(&tie.field)
-                });
-            }
-        }
-        Ok(missing.first().map(|Tie { field: (column, _), slot, row }| WrongReply {
-            message,
-            column: column.clone(),
-            text: format!(
-                "has another {column} than {} in {} for {}",
-                wording::column(&slot.column),
-                self.comparison.outputs()[slot.output].name,
-                wording::row(row)
-            ),
-            output: Some(slot.output),
-            doubt: NameGuess::AttemptId.doubts(column).then_some("it may be the id of an attempt"),
-        }))
-    }
-
-    fn wrong_value(
-        &self,
-        shape: &ReplyShape,
-        message: usize,
-        reply: &Row,
-        usual: &Row,
-    ) -> Result<Option<WrongReply>, String> {
-        let mut columns = shape.differing_columns(reply, usual);
-        if !columns.is_empty() && self.is_repeated(message) {
-            let repeating = self.comparison.with_copies(&self.copies.most())?;
-            for other in replies_to(&repeating, message) {
-                columns = &columns & &shape.differing_columns(reply, &other);
-            }
-        }
-        let [own, right] = [reply, usual].map(|reply| shape.rows_of(reply));
-        let wrong = |column: String| {
-            let [own, right] = [&own, &right].map(|rows| cells_in(rows, &column));
-            // A generated value that is missing is wrong, although its mask is the same in all replies.
-            let is_unset = right.iter().any(|it| *it == ANY) && !own.iter().any(|it| *it == ANY);
-            let is_constant = shape.constant.contains(&column) || right.is_empty();
-            let text = if column == PAGE {
-                "is another page than without faults".to_string()
-            } else {
-                format!("has {column} = {} instead of {}", quoted(&own), quoted(&right))
-            };
-            let doubt = self.doubt_about(shape, &column, is_constant && !is_unset);
-            WrongReply { message, column, text, output: None, doubt }
+    /// The first request that was accepted at once, although the run `right` refuses it. Those of an
+    /// overlap are checked for each of its orders.
+    fn wrongly_accepted(&self, right: &Recorded) -> Option<WrongReply> {
+        let RunComparison { application, run, .. } = self.comparison;
+        let is_wrong = |message: &usize| {
+            let ignored =
+                &application.inputs[application.messages[*message].input].ignored_in_reply;
+            run.application.sent[*message].attempts() == 1
+                && right.application.sent[*message].is_rejected
+                && !self.comparison.with_unknown_form.contains(message)
+                && !ignored.iter().any(|field| field == "*")
         };
-        Ok(columns.into_iter().map(wrong).min_by_key(|wrong| wrong.doubt.is_some()))
+        let mut acknowledged = run.application.replies.keys().copied();
+        let message = acknowledged.find(is_wrong)?;
+        (self.is_leading() && run.application.overlaps.is_empty()).then(|| WrongReply {
+            message,
+            column: None,
+            text: "accepts it, although a run without faults refuses it".to_string(),
+            output: None,
+            doubt: self.doubt_about_any_value(),
+        })
     }
 
-    /// Why a column of a reply may have another value without a bug.
-    fn doubt_about(
-        &self,
-        shape: &ReplyShape,
-        column: &str,
-        is_constant: bool,
-    ) -> Option<&'static str> {
-        let RunComparison { run, has_known_order, works_in_background, .. } = *self.comparison;
-        let is_reordered = run.application.sent.iter().any(|sent| sent.is_late)
+    /// Why any value of any reply may differ in this run without a bug.
+    fn doubt_about_any_value(&self) -> Option<&'static str> {
+        let RunComparison { run, has_known_order, works_in_background, late, .. } =
+            *self.comparison;
+        let sent = &run.application.sent;
+        let is_reordered = (late.is_empty() && sent.iter().any(|sent| sent.is_late))
             || (!run.application.overlaps.is_empty() && !has_known_order);
         if works_in_background {
             Some("the application also works between requests, so that may only be late")
         } else if is_reordered {
             Some("the inputs may have been handled in another order")
-        } else if column == PAGE {
-            Some("a page may also show messages about the fault")
-        } else if is_constant {
-            Some("no input changes that field, so it may only describe the process or the attempt")
-        } else if NameGuess::Expendable.doubts(column) || NameGuess::TraceOfFault.doubts(column) {
-            Some("its name suggests that it only describes how the request was handled")
-        } else if self.changed_by_restart(shape).contains(column) {
-            Some("a mere restart changes that field too")
+        } else if !self.has_same_rows {
+            Some("that may follow from a loss or a duplicate that the guarantees allow")
         } else {
-            None
+            self.doubt_about_redeliveries()
         }
     }
 
-    fn changed_by_restart(&self, shape: &ReplyShape) -> ColumnNames {
-        let RunComparison { references, expectation, .. } = self.comparison;
-        let Ok(restarted) = references(&ReferenceVariation::Restarted) else {
-            return ColumnNames::new();
-        };
-        let pairs = shape.messages.iter().flat_map(|message| {
-            replies_to(&restarted, *message)
-                .into_iter()
-                .zip(replies_to(&expectation.plain, *message))
-        });
-        pairs.flat_map(|(one, other)| shape.differing_columns(&one, &other)).collect()
+    fn doubt_about_redeliveries(&self) -> Option<&'static str> {
+        let mut sent = self.comparison.run.application.sent.iter();
+        sent.any(|sent| sent.redelivered > 0).then_some("a redelivery may have come in between")
     }
 }
 
-/// The fields and the slots that the replies of a run tie together.
-fn places_of_ties(
-    shape: &ReplyShape,
-    run: &Recorded,
-    state: &OutputState,
-) -> BTreeSet<(Field, RowSlot)> {
-    let replies = shape.messages.iter().flat_map(|message| replies_to(run, *message));
-    let ties = replies.flat_map(|reply| ties_of(shape, &reply, state));
-    ties.map(|tie| (tie.field, tie.slot)).collect()
-}
-
-/// The values of a column in a sentence. It has several in a list.
-fn quoted(cells: &[&String]) -> String {
-    match cells {
-        [] => "null".to_string(),
-        [only] if *only == ANY => "a generated value".to_string(),
-        _ => shorten(Vec::from_iter(cells.iter().map(|cell| cell.as_str())).join(", ")),
+impl MessageReplies<'_> {
+    /// The run in which each message is sent as often as it was in the judged one; `None` if this
+    /// message was sent only once.
+    fn repeating_run(&self) -> Result<Option<Arc<Recorded>>, String> {
+        let most = self.check.copies.most();
+        (most[self.message] > 1).then(|| self.check.comparison.with_copies(&most)).transpose()
     }
 }
