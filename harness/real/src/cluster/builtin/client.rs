@@ -115,10 +115,10 @@ impl<'a> Client<'a> {
                 serde_json::to_string(&())?
             }
             Request::Poll { outputs } => serde_json::to_string(&self.poll(&outputs))?,
-            Request::SetHeaders { output, headers } => {
+            Request::WithHeaders { output, headers, request } => {
                 let access = self.application.outputs[output].access.as_ref();
                 self.outputs[output].set_headers(headers, access.is_some_and(|it| it.is_borrowed));
-                serde_json::to_string(&())?
+                self.answer(*request)?
             }
             Request::HideSeed { output, touched } => {
                 let source = &self.application.outputs[output].source;

@@ -28,8 +28,8 @@ pub enum Request {
     /// Compares outputs that are read together with their last reads. The answer is a [`Polled`] for
     /// each.
     Poll { outputs: Vec<usize> },
-    /// Sets the headers with which an output is read from now on. The answer is `()`.
-    SetHeaders { output: usize, headers: BTreeMap<String, String> },
+    /// Sets the headers of an `http` output, and then makes a request that reads it.
+    WithHeaders { output: usize, headers: BTreeMap<String, String>, request: Box<Request> },
     /// The answer is the `Reading` of an output. It fails if the output `has_seed`, and the client has
     /// been restarted since it hid that.
     Read { output: usize, has_seed: bool },

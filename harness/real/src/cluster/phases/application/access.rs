@@ -1,6 +1,5 @@
 //! Gives the reader of an `http` output its headers, with the cookies and the tokens of its login.
 
-use super::ask::ask;
 use super::flows::Browser;
 use super::progress::Progress;
 use crate::cluster::builtin::requests::Request;
@@ -8,30 +7,23 @@ use crate::error::Result;
 use aftermath_connectors::Known;
 use aftermath_core::application::{Message, Output, Source};
 
-/// Sends the headers of an output to its reader, if they have changed. They do with each login.
-pub fn update(progress: &Progress, number: usize) -> Result<()> {
+/// Adds the present headers of an output to a request for its rows. They change with each login, and
+/// a reader that has been restarted knows none.
+pub fn with_headers(progress: &Progress, number: usize, request: Request) -> Request {
     let output = &progress.application.outputs[number];
     let (Some(access), Source::Http { path, .. }) = (&output.access, &output.source) else {
-        return Ok(());
+        return request;
     };
-    let mut sessions = progress.sessions.lock();
+    let sessions = progress.sessions.lock();
     let login = login_of(output).and_then(|login| sessions.logins.get(&login));
-    let request = Message { path: path.clone(), ..access.request.clone() };
-    // Without a value that it needs, the read is refused, and that error is reported.
-    let Ok(Message { headers, .. }) = Known { login, replies: Vec::new() }.complete(&request)
-    else {
-        return Ok(());
-    };
-    if sessions.of_outputs.insert(number, headers.clone()).as_ref() != Some(&headers) {
-        drop(sessions);
-        let run = progress.run;
-        if ask::<()>(run, run.readers[number], Request::SetHeaders { output: number, headers })?
-            .is_err()
-        {
-            progress.sessions.lock().of_outputs.remove(&number);
+    let get = Message { path: path.clone(), ..access.request.clone() };
+    match (Known { login, replies: Vec::new() }).complete(&get) {
+        Ok(Message { headers, .. }) => {
+            Request::WithHeaders { output: number, headers, request: Box::new(request) }
         }
+        // The read is then refused, and that error is reported.
+        Err(_) => request,
     }
-    Ok(())
 }
 
 /// Logs in again if an output was refused with this error, since its session may have ended. Returns
@@ -45,7 +37,6 @@ pub fn renew(progress: &Progress, number: usize, error: &str) -> Result<bool> {
     };
     progress.run.recorded.lock().application.has_repeated_login = true;
     Browser { progress, is_spare: false }.log_in(login)?;
-    update(progress, number)?;
     Ok(true)
 }
 

@@ -60,7 +60,10 @@ pub fn ask_program<T: DeserializeOwned>(
         Outcome::Ok(answer) => {
             let text = answer.as_text().unwrap_or_default();
             // Rows are compared with those of other runs, whose tokens are masked too.
-            let has_rows = matches!(request, Request::Poll { .. } | Request::Read { .. });
+            let has_rows = matches!(
+                request,
+                Request::Poll { .. } | Request::Read { .. } | Request::WithHeaders { .. }
+            );
             let masked = if has_rows { run.tokens.mask_json(text) } else { None };
             serde_json::from_str(masked.as_deref().unwrap_or(text)).map(Ok).map_err(|error| {
                 Error::Harness(format!("cannot read the answer to {request:?}: {error}"))

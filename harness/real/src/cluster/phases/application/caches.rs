@@ -6,6 +6,7 @@
 
 use super::ask::ask_patiently;
 use super::inputs::Sender;
+use super::outputs::read_request;
 use super::progress::Progress;
 use crate::error::Result;
 use aftermath_core::application::{Destination, Goal, Reading, Row, Source};
@@ -38,7 +39,7 @@ pub fn refill(progress: &Progress, sender: &Sender) -> Result<()> {
     }
     for (output, goal) in incomplete {
         let Ok(Reading { rows, .. }) =
-            ask_patiently(run, run.readers[output], progress.read_request(output))?
+            ask_patiently(run, run.readers[output], read_request(progress, output))?
         else {
             continue;
         };

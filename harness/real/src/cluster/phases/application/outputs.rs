@@ -129,7 +129,7 @@ fn needs_times(progress: &Progress, output: usize) -> Result<bool> {
     }
     match &progress.plan.goals[output] {
         Some(goal) if has_probed => {
-            let reading = ask::<Reading>(run, run.readers[output], progress.read_request(output))?;
+            let reading = ask::<Reading>(run, run.readers[output], read_request(progress, output))?;
             Ok(!reading.is_ok_and(|reading| goal.is_met(&reading.rows)))
         }
         goal => Ok(goal.is_some()),
@@ -138,8 +138,9 @@ fn needs_times(progress: &Progress, output: usize) -> Result<bool> {
 
 fn poll(progress: &Progress, group: &[usize]) -> Result<Vec<Polled>> {
     let run = progress.run;
-    access::update(progress, group[0])?;
-    let answer = ask(run, run.readers[group[0]], Request::Poll { outputs: group.to_vec() })?;
+    let request =
+        access::with_headers(progress, group[0], Request::Poll { outputs: group.to_vec() });
+    let answer = ask(run, run.readers[group[0]], request)?;
     Ok(answer.unwrap_or_else(|why| group.iter().map(|_| Err(why.clone())).collect()))
 }
 
@@ -170,11 +171,16 @@ pub fn read_all(progress: &Progress) -> Result<()> {
     in_parallel(groups(progress, |_| ()), read_group).into_iter().collect()
 }
 
+/// The request for all rows of an output.
+pub fn read_request(progress: &Progress, output: usize) -> Request {
+    let has_seed = progress.seeded.lock().contains(&output);
+    access::with_headers(progress, output, Request::Read { output, has_seed })
+}
+
 fn read(progress: &Progress, output: usize) -> Result<()> {
     let run = progress.run;
     let ask_for_rows =
-        || ask_patiently::<Reading>(run, run.readers[output], progress.read_request(output));
-    access::update(progress, output)?;
+        || ask_patiently::<Reading>(run, run.readers[output], read_request(progress, output));
     let mut reading = ask_for_rows()?;
     if let Err(why) = &reading
         && access::renew(progress, output, why)?

@@ -1,6 +1,6 @@
 //! What the threads of a run of an application share.
 
-use crate::cluster::builtin::requests::{Delivery, Request};
+use crate::cluster::builtin::requests::Delivery;
 use crate::cluster::node::Node;
 use crate::cluster::run::Run;
 use crate::cluster::sandbox::trust;
@@ -39,8 +39,6 @@ pub struct Sessions {
     pub logins: BTreeMap<usize, Reply>,
     /// For each message that was acknowledged, the replies to all its copies as one.
     pub replies: BTreeMap<usize, Reply>,
-    /// For each `http` output, the headers that its reader has.
-    pub of_outputs: BTreeMap<usize, BTreeMap<String, String>>,
 }
 
 /// How far the inputs have got, as an overlap must know.
@@ -100,11 +98,6 @@ impl Progress {
             }
             _ => delivery,
         }
-    }
-
-    /// The request for all rows of an output.
-    pub fn read_request(&self, output: usize) -> Request {
-        Request::Read { output, has_seed: self.seeded.lock().contains(&output) }
     }
 
     pub fn note_activity(&self) {
