@@ -16,13 +16,13 @@ pub fn final_rows(run: &Recorded, output: usize) -> &[Row] {
 }
 
 /// For each output with a [seed](aftermath_core::application::Seed), the hidden rows that a run has
-/// changed or deleted.
+/// changed, deleted or pointed at.
 pub fn touched_seeds(run: &Recorded) -> BTreeMap<usize, Vec<Row>> {
     let mut touched: BTreeMap<usize, Vec<Row>> = BTreeMap::new();
     for (output, log) in run.application.outputs.iter().enumerate() {
         // A row may also be changed and then restored.
         let seen = log.changes.iter().flat_map(|change| &change.rows).chain(&log.rows);
-        for row in seen.filter(|row| row.contains_key(REMOVED)) {
+        for row in seen.filter(|row| row.contains_key(REMOVED)).chain(&log.pointed_at) {
             touched.entry(output).or_default().push(row.clone());
         }
     }

@@ -71,6 +71,7 @@ impl View {
         } else {
             rows.to_vec()
         };
+        self.drop_rewritten_seed(&mut rows);
         if !self.shows(BESIDE) {
             rows.retain(|row| !is_beside(row));
         }
@@ -91,6 +92,27 @@ impl View {
             rows = lists::unfold(rows, column, &inherit, !self.is_batched);
         }
         rows
+    }
+
+    /// A hidden row of a [seed](super::Seed) stays hidden if only what is not compared has changed in it.
+    fn drop_rewritten_seed(&self, rows: &mut Vec<Row>) {
+        if !rows.iter().any(|row| row.contains_key(REMOVED)) {
+            return;
+        }
+        let split = |row: &Row| {
+            let mut shown = self.project(row);
+            (usize::from(shown.remove(REMOVED).is_some()), shown)
+        };
+        let mut counts: BTreeMap<Row, [usize; 2]> = BTreeMap::new();
+        for (side, shown) in rows.iter().map(split) {
+            counts.entry(shown).or_default()[side] += 1;
+        }
+        counts.values_mut().for_each(|both| *both = [both[0].min(both[1]); 2]);
+        rows.retain(|row| {
+            let (side, shown) = split(row);
+            let to_drop = &mut counts.get_mut(&shown).expect("it was counted")[side];
+            to_drop.checked_sub(1).map(|rest| *to_drop = rest).is_none()
+        });
     }
 
     /// An [unfolded](View::unfold) row as it is compared: without the columns that are left out, with

@@ -38,7 +38,7 @@ pub struct ApplicationPlan {
     pub is_discovery: bool,
     /// It is empty if the scenario has outputs.
     pub discovered: Discovered,
-    /// For each output with a [seed](super::Seed), the rows of that which the inputs change or delete.
+    /// For each output with a [seed](super::Seed), the rows of that which the inputs change or point at.
     pub touched: BTreeMap<usize, Vec<Row>>,
     /// The rows that the run waits for, by output; `None` if they are not known.
     pub goals: Vec<Option<Goal>>,
@@ -219,6 +219,9 @@ pub struct OutputLog {
     pub changes: Vec<Change>,
     /// The rows of the last successful read, in their order.
     pub rows: Vec<Row>,
+    /// The hidden rows of its [seed](super::Seed) whose ids are in the rows of some output. Only the
+    /// plain reference run looks for them.
+    pub pointed_at: Vec<Row>,
     /// Why the final read failed, if it did.
     pub error: Option<String>,
     /// The omission of the last successful read.

@@ -6,7 +6,7 @@
 //! | a row | is reported |
 //! |---|---|
 //! | is new, or has other values than in the seed | as it is |
-//! | is one that the inputs change or delete without faults | as it is, from the start |
+//! | is one that the inputs change, delete or point at without faults | as it is, from the start |
 //! | is any other of the seed | not at all |
 //! | is such a hidden one, and has been changed or deleted | with the column [`REMOVED`] |
 //!
@@ -87,6 +87,14 @@ impl Seed {
         let mut records = Vec::from_iter(records.into_iter().map(|it| (hash_of(&it), it)));
         records.sort_unstable();
         Some((Seed { names, records }, shown))
+    }
+
+    /// The hidden rows that have one of these values in a cell.
+    pub fn rows_with(&self, values: &BTreeSet<String>) -> Vec<Row> {
+        let records = self.records.iter().map(|(_, record)| record);
+        let having =
+            records.filter(|record| record.iter().flatten().any(|cell| values.contains(cell)));
+        having.map(|record| row_of(&self.names, record.clone())).collect()
     }
 
     /// The rows to report of a later state of the table.

@@ -130,6 +130,10 @@ impl<'a> Client<'a> {
             Request::Read { output, has_seed } => {
                 serde_json::to_string(&self.read(output, has_seed)?)?
             }
+            Request::SeedRowsWith { output, values } => {
+                let seeded = self.seeded.get(&output).ok_or(io::Error::other("it has no seed"))?;
+                serde_json::to_string(&seeded.seed.rows_with(&values))?
+            }
             Request::Holdings => serde_json::to_string(&self.holdings()?)?,
             Request::Stores => {
                 let context = description::context_with_mounts(self.spec, TIMEOUT);

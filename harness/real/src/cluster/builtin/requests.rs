@@ -4,7 +4,7 @@
 use aftermath_connectors::SendError;
 use aftermath_core::application::{Message, Row};
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 /// The longest wait of the client for one connection, reply or command.
@@ -25,6 +25,8 @@ pub enum Request {
     /// Hides the present rows of an output from now on if they are many, except for the `touched` ones.
     /// The answer is whether they are.
     HideSeed { output: usize, touched: Vec<Row> },
+    /// The answer is the hidden rows of an output that have one of these values.
+    SeedRowsWith { output: usize, values: BTreeSet<String> },
     /// Compares outputs that are read together with their last reads. The answer is a [`Polled`] for
     /// each.
     Poll { outputs: Vec<usize> },

@@ -5,7 +5,7 @@ use aftermath_core::application::{Row, Seed, Source};
 use std::io;
 
 pub struct SeededOutput {
-    seed: Seed,
+    pub seed: Seed,
     /// The rows of the last read, with the version of the database just before it.
     last: Option<(String, Vec<Row>)>,
     /// The rows of the whole output, if each poll must read them.

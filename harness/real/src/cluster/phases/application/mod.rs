@@ -93,6 +93,7 @@ pub fn execute(progress: &'static Progress) -> Result<()> {
     caches::refill(progress, &sender)?;
     refusals::check_trust(progress)?;
     refusals::list_refused_keys(progress)?;
+    stores::find_link_targets(progress)?;
     stores::read_catalogs(progress)?;
     stores::list_at_end(progress)
 }

@@ -5,6 +5,8 @@ use super::progress::Progress;
 use crate::cluster::builtin::requests::Request;
 use crate::error::{Error, Result};
 use aftermath_core::application::Inventory;
+use aftermath_core::application::masks::Mask;
+use std::collections::BTreeSet;
 
 pub fn list_before_load(progress: &Progress) -> Result<()> {
     if progress.plan.skips_sequences || progress.plan.is_discovery {
@@ -22,6 +24,25 @@ pub fn list_at_end(progress: &Progress) -> Result<()> {
     let observation = &mut progress.run.recorded.lock().application;
     observation.stores = stores;
     observation.unlisted = failures;
+    Ok(())
+}
+
+/// Lets the plain reference run find the hidden rows that others point at, whose links count too.
+pub fn find_link_targets(progress: &Progress) -> Result<()> {
+    let run = progress.run;
+    let seeded = progress.seeded.lock().clone();
+    if !progress.plan.is_timed || seeded.is_empty() {
+        return Ok(());
+    }
+    let mut values = BTreeSet::new();
+    for row in run.recorded.lock().application.outputs.iter().flat_map(|log| &log.rows) {
+        values.extend(row.values().flat_map(|cell| Mask::Ids.apply(cell).values));
+    }
+    for output in seeded {
+        let request = Request::SeedRowsWith { output, values: values.clone() };
+        let rows = ask_patiently(run, run.readers[output], request)?.map_err(Error::Harness)?;
+        run.recorded.lock().application.outputs[output].pointed_at = rows;
+    }
     Ok(())
 }
 
