@@ -6,6 +6,7 @@
 
 use crate::rows::wording::words_in;
 use aftermath_core::application::lists::INHERITED;
+use aftermath_core::application::{Output, Source};
 
 #[derive(Clone, Copy, Debug)]
 pub enum NameGuess {
@@ -63,6 +64,15 @@ impl NameGuess {
             tracing::debug!(target: "aftermath", "the guess {self:?} doubts a difference in `{name}`");
         }
         fits
+    }
+
+    /// The same for a discovered output, whose own name may be cut short.
+    pub fn doubts_place(self, output: &Output) -> bool {
+        match (&output.source, self) {
+            (Source::Files(path), _) => self.doubts(&path.replace('.', " ")),
+            (_, NameGuess::LogFile) => false,
+            _ => self.doubts(&output.name),
+        }
     }
 }
 

@@ -5,6 +5,8 @@
 //! | JSON | a row for each object, whatever the file is called |
 //! | other text, or Parquet or text in gzip | the rows that a written output would have |
 //! | anything else | one row with its size and its digest |
+//!
+//! A symbolic link has one row with its target.
 
 use crate::file_rows::{FileRows, read_file};
 use crate::rows;
@@ -20,6 +22,10 @@ const DIGEST_LENGTH: usize = 16;
 
 /// `shown` is the path as the program knows it.
 pub fn read_contents(path: &Path, shown: &str) -> io::Result<Vec<Row>> {
+    if let Ok(target) = fs::read_link(path) {
+        let cells = [(PATH, shown), ("target", &target.to_string_lossy())];
+        return Ok(vec![cells.map(|(column, text)| (column.to_string(), text.to_string())).into()]);
+    }
     let bytes = fs::read(path)?;
     let is_text = !bytes.contains(&0) && str::from_utf8(&bytes).is_ok();
     let mut rows = if is_text && bytes.trim_ascii_start().starts_with(b"{") {

@@ -59,7 +59,8 @@ impl Files {
                 find(&folder, &parts, &mut found)?;
             }
         }
-        Ok(found.into_iter().collect())
+        // Only a discovered output has the links that lead to no file.
+        Ok(found.into_iter().filter(|path| self.is_discovered || path.is_file()).collect())
     }
 
     fn rows_and_torn_files(&self, source: &Source) -> io::Result<(Vec<Row>, Vec<Row>)> {
@@ -149,6 +150,7 @@ fn find(path: &Path, parts: &[&str], found: &mut BTreeSet<PathBuf>) -> io::Resul
     let Some((part, rest)) = parts.split_first() else {
         match fs::metadata(path) {
             Ok(metadata) if metadata.is_file() => found.extend([path.to_path_buf()]),
+            _ if path.is_symlink() => found.extend([path.to_path_buf()]),
             Err(error) if !is_absent(&error) => return Err(unreadable(path, error)),
             _ => {}
         }

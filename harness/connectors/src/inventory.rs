@@ -143,7 +143,7 @@ fn list_files(folder: &Path, start: &str, files: &mut Vec<(String, PathBuf)>) ->
             continue;
         } else if kind.is_dir() {
             list_files(&entry.path(), &format!("{start}{name}/"), files)?;
-        } else if kind.is_file() {
+        } else if kind.is_file() || kind.is_symlink() {
             files.push((format!("{start}{name}"), entry.path()));
         }
     }
@@ -152,7 +152,8 @@ fn list_files(folder: &Path, start: &str, files: &mut Vec<(String, PathBuf)>) ->
 
 fn is_sqlite(path: &Path) -> bool {
     let mut start = [0; SQLITE_MAGIC.len()];
-    File::open(path).and_then(|mut file| file.read_exact(&mut start)).is_ok()
+    !path.is_symlink()
+        && File::open(path).and_then(|mut file| file.read_exact(&mut start)).is_ok()
         && start == *SQLITE_MAGIC
 }
 

@@ -12,18 +12,17 @@
 //! files even without a fault, or if a [guess](crate::guesses) says so. Nothing here lets a run hold.
 
 use super::comparison::{OutputDiff, RunComparison};
+use crate::expect::expectation::is_rewritten_binary;
 use crate::expect::places::dropping_line;
 use crate::guesses::NameGuess;
 use crate::plan::ReferenceVariation;
 use crate::plan::references::final_rows;
 use crate::rows::differences::{RowDifferences, WrongRow, differing_columns, keyed};
 use crate::rows::wording;
+use aftermath_core::application::cells::EXPIRES;
 use aftermath_core::application::{Output, OutputLog, Row, Source, View};
 use aftermath_record::words::plural;
 use std::collections::BTreeSet;
-
-/// The column of a key of Redis that has a time to live.
-const EXPIRES: &str = "expires";
 
 /// One discovered output of a run.
 pub struct DiscoveredOutput<'a> {
@@ -43,6 +42,14 @@ impl DiscoveredOutput<'_> {
         let OutputDiff { view, differences: found, doubt, .. } = compared;
         let name = &self.output().name;
         pair_changed_rows(found);
+        if self.comparison.run.application.outputs[self.number].has_rebuilt_lasting_key {
+            *doubt = Some(format!(
+                "lacked a key that never expires, until a GET of the inputs wrote it again; if it is \
+                 a cache, write {}, and otherwise {}",
+                dropping_line(name),
+                self.ask_for_guarantee()
+            ));
+        }
         if let Some(row) = found.duplicates.first() {
             let count = plural(found.duplicates.len() as u64, "duplicated row");
             *doubt = Some(format!(
@@ -159,17 +166,20 @@ impl DiscoveredOutput<'_> {
 
     /// Why the violations of the output as a whole may not matter.
     fn why_expendable(&self, view: &View, found: &RowDifferences) -> Option<&'static str> {
-        let Output { name, source, .. } = self.output();
+        let source = &self.output().source;
+        let plain = &self.comparison.expectation.plain.application.outputs[self.number];
         let is_file = matches!(source, Source::Files(_));
         let lacks_only_expiring = matches!(source, Source::Keys(_))
             && found.violations(self.output()) == found.lost.len()
             && found.lost.iter().all(|row| row.contains_key(EXPIRES));
         if lacks_only_expiring {
             Some("those keys would expire anyway")
-        } else if is_file && NameGuess::LogFile.doubts(name) {
+        } else if NameGuess::LogFile.doubts_place(self.output()) {
             Some("its name suggests a log")
-        } else if NameGuess::Expendable.doubts(name) {
+        } else if NameGuess::Expendable.doubts_place(self.output()) {
             Some("its name suggests a cache or a metric")
+        } else if is_rewritten_binary(plain) {
+            Some("other bytes in a binary file may stand for the same data")
         } else if is_file && self.loses_rows_at_restart(view) {
             Some("a mere restart also takes rows from those files, as if it moved them to others")
         } else {

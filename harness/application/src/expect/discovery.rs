@@ -41,14 +41,26 @@ pub fn discover(
         return Err(format!("cannot discover the outputs of {place}\n  Write them in [outputs]."));
     }
     let idle = make(&found, &ReferenceVariation::Idle(run.length_ns))?;
-    let changed = stores::changed_by_inputs(&run.application, &idle.application);
-    found.unreadable = programs::unreadable(spec, application, [&run, &idle], &changed);
+    let mut changed = stores::changed_by_inputs(&run.application, &idle.application);
+    found.unwatched.extend(changed.iter().filter(|it| it.is_exempt).map(|it| stores::describe(it)));
+    changed.extend(run.application.stores.iter().filter(|store| store.error.is_some()));
     let places = places::of(changed);
     check_adjustments(application, &Vec::from_iter(places.iter().map(|it| it.name.clone())))?;
     for places::Place { name, store } in places {
-        tracing::debug!(target: "aftermath", "the inputs change {}", stores::describe(&store));
-        found.outputs.extend(adjusted(application, Output::new(&name, &store.nodes, store.source)));
+        let place = stores::describe(&store);
+        match (adjusted(application, Output::new(&name, &store.nodes, store.source)), store.error) {
+            (Some(output), None) => {
+                tracing::debug!(target: "aftermath", "the inputs change {place}");
+                found.outputs.push(output);
+            }
+            (Some(_), Some(error)) => found.unreadable.push(format!(
+                "{place} cannot be read ({error}); if the inputs do not change it, write {}",
+                places::dropping_line(&name)
+            )),
+            (None, _) => found.unwatched.push(place),
+        }
     }
+    found.unreadable.extend(programs::unreadable(spec, application, [&run, &idle], &found.outputs));
     if found.outputs.is_empty() {
         return Err(found.unreadable.pop().unwrap_or_else(|| why_none(&run.application)));
     }

@@ -104,9 +104,10 @@ fn view_of(
             why_idle(plain)
         ));
     }
-    if output.is_discovered && is_rewritten_binary(log) {
-        return Err("has a binary file that the inputs rewrite, as a database does, so its bytes \
-                    say nothing; write [outputs] with an `http` or a `command` that reads its data"
+    let digests = |run| counted(final_rows(run, number).iter().filter_map(|row| row.get(DIGEST)));
+    if is_rewritten_binary(log) && digests(plain) != digests(shifted) {
+        return Err("has a binary file that the inputs rewrite, as a database does, with other \
+                    bytes in each run; write [outputs] with an `http` or a `command` that reads its data"
             .to_string());
     }
     if let Some(run) = [plain, shifted].iter().find(|run| run.application.quiet_for_ns.is_none()) {
@@ -173,7 +174,7 @@ fn explained(output: &Output, why: &str) -> String {
 }
 
 /// Whether a discovered file that is no text has had several contents.
-fn is_rewritten_binary(log: &OutputLog) -> bool {
+pub fn is_rewritten_binary(log: &OutputLog) -> bool {
     let mut first_digests = BTreeMap::new();
     log.changes.iter().flat_map(|change| &change.rows).chain(&log.rows).any(|row| {
         let Some((path, digest)) = row.get(PATH).zip(row.get(DIGEST)) else { return false };

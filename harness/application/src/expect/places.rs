@@ -21,7 +21,7 @@ pub fn of(stores: Vec<&Store>) -> Vec<Place> {
     let mut merged: Vec<Store> = Vec::new();
     for store in stores {
         if store.is_transit || (store.is_exempt && store.readers.is_empty()) {
-            let why = if store.is_transit { "carries work" } else { "expires, or is a library's" };
+            let why = if store.is_transit { "carries work" } else { "belongs to a library" };
             tracing::debug!(target: "aftermath", "{} {why}", describe(store));
             continue;
         }

@@ -5,11 +5,12 @@
 //! | speaks the protocol of a database or a broker | read as that server |
 //! | is a server without a `protocol` | unreadable |
 //! | passes requests on | a program like any other |
-//! | speaks HTTP, and changes a file | the same |
+//! | speaks HTTP, and has an output that is no log | the same |
 //! | is any other | unreadable: it may keep the data in its memory |
 
 use super::places::dropping_line;
-use aftermath_core::application::{Application, Store};
+use crate::guesses::NameGuess;
+use aftermath_core::application::{Application, Output};
 use aftermath_core::cluster::{ClusterSpec, Role};
 use aftermath_core::points::{Action, Message, Point, Side};
 use aftermath_core::servers::Server;
@@ -37,7 +38,7 @@ pub fn unreadable(
     spec: &ClusterSpec,
     application: &Application,
     runs: [&Recorded; 2],
-    changed: &[&Store],
+    outputs: &[Output],
 ) -> Vec<String> {
     let servers = recognised_servers(spec, runs[0]);
     let until_ns = runs[0].load_end_ns.min(runs[1].load_end_ns);
@@ -56,10 +57,13 @@ pub fn unreadable(
                 let is_unknown = |it: &Point| matches!(it.action, Action::Send(Message::Sized(_)));
                 let has_unknown_protocol =
                     requests(runs[0]).filter(|it| is_target(it)).all(is_unknown);
+                let has_its_data = |output: &Output| {
+                    output.nodes == nodes && !NameGuess::LogFile.doubts_place(output)
+                };
                 grows(&is_target)
                     && !nodes.iter().any(|node| servers.contains_key(node))
                     && !grows(&|point| nodes.contains(&point.node))
-                    && (has_unknown_protocol || changed.iter().all(|store| store.on != role.name))
+                    && (has_unknown_protocol || !outputs.iter().any(has_its_data))
             }
         }
     };

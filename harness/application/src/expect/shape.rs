@@ -28,6 +28,8 @@ pub struct OutputShape {
     pub steady_updates: Vec<RowSlot>,
     /// The columns that number their rows, each with the index of its output.
     row_numbers: BTreeSet<(usize, String)>,
+    /// For each output, whether its guarantee is not known.
+    lack_guarantees: Vec<bool>,
     /// The plain and the shifted reference run.
     runs: [Arc<Recorded>; 2],
 }
@@ -45,6 +47,7 @@ impl OutputShape {
             steady_times: Vec::new(),
             steady_updates: Vec::new(),
             row_numbers: BTreeSet::new(),
+            lack_guarantees: outputs.iter().map(|output| output.lacks_guarantee).collect(),
             runs,
         };
         let mut shape = unlinked.with_links(outputs);
@@ -65,7 +68,7 @@ impl OutputShape {
     }
 
     pub fn state_of(&self, run: &Recorded) -> OutputState {
-        OutputState::of(&self.views, run)
+        OutputState::of(&self.views, &self.lack_guarantees, run)
     }
 
     fn with_links(mut self, outputs: &[Output]) -> OutputShape {

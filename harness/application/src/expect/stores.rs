@@ -46,8 +46,11 @@ pub fn changed_by_inputs<'a>(run: &'a Observation, idle: &'a Observation) -> Vec
     let is_changed = |(store, [after, before, idle_after, idle_before]): &(&Store, Versions<4>)| {
         let own = changes([*before, *after]);
         let by_itself = changes([*idle_before, *idle_after]);
-        let masked = |it: Option<&Store>| (size_of(it), it.map_or(0, |it| it.masked_digest));
-        let has_other_rows = masked(*after) != masked(*idle_after);
+        // Ids are left out only if they, too, change without any input.
+        let rough = |it: Option<&Store>| it.map_or([0; 2], |it| it.rough_digests);
+        let nth = usize::from(rough(*idle_before)[0] != rough(*idle_after)[0]);
+        let has_other_rows = size_of(*after) != size_of(*idle_after)
+            || rough(*after)[nth] != rough(*idle_after)[nth];
         let is_changed = !own.is_subset(&by_itself) || (!by_itself.is_empty() && has_other_rows);
         if !is_changed && !own.is_empty() {
             tracing::debug!(target: "aftermath", "{} changes only by itself", describe(store));

@@ -1,6 +1,7 @@
 //! The end state of a run as it is compared: the rows of all outputs, and their generated values.
 
 use super::spare_files::without_spare_files;
+use crate::plan::references::final_rows;
 use aftermath_core::application::masks::Mask;
 use aftermath_core::application::{Generated, Row, View};
 use aftermath_core::workload::Recorded;
@@ -35,7 +36,12 @@ pub struct OutputState {
 }
 
 impl OutputState {
-    pub fn of(views: &[Result<View, String>], run: &Recorded) -> OutputState {
+    /// `may_have_spares` says for each output whether its spare files are left out.
+    pub fn of(
+        views: &[Result<View, String>],
+        may_have_spares: &[bool],
+        run: &Recorded,
+    ) -> OutputState {
         let mut state = OutputState {
             rows: vec![RowsByKey::new(); views.len()],
             values: BTreeMap::new(),
@@ -47,13 +53,13 @@ impl OutputState {
         for (output, view) in views.iter().enumerate() {
             let Ok(view) = view else { continue };
             let initial = view.unfold(run.application.outputs[output].initial_rows());
-            let initial: BTreeSet<(Row, &String, &String)> = initial
-                .iter()
-                .flat_map(|row| {
-                    view.masks.keys().filter_map(|it| Some((view.project(row), it, row.get(it)?)))
-                })
-                .collect();
-            for row in view.unfold(&without_spare_files(run, output, view)) {
+            let initial = BTreeSet::from_iter(initial.iter().flatten());
+            let rows = if may_have_spares[output] {
+                without_spare_files(run, output, view)
+            } else {
+                final_rows(run, output).into()
+            };
+            for row in view.unfold(&rows) {
                 let shown = Rc::new(view.project(&row));
                 for Generated { column, nth, value } in view.generated(&row) {
                     let values = state.values.entry(RowSlot { output, column, nth }).or_default();
@@ -62,8 +68,7 @@ impl OutputState {
                 for (column, mask) in &view.masks {
                     let Some(cell) = row.get(column) else { continue };
                     let slot = |nth| RowSlot { output, column: column.clone(), nth };
-                    if !initial.is_empty() && initial.contains(&(Row::clone(&shown), column, cell))
-                    {
+                    if initial.contains(&(column, cell)) {
                         state.initial_values.entry(slot(0)).or_default().push(Rc::clone(&shown));
                     }
                     for (nth, seconds) in mask.apply(cell).times.into_iter().enumerate() {

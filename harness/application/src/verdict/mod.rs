@@ -91,12 +91,16 @@ pub fn record(judged: &ApplicationRun, id: RunId) -> Record {
             let (outputs, mut doubts) = judge_outputs(&comparison, &faults, &mut section);
             doubts.retain(|doubt| evidence.reference_problem.as_ref() != Some(doubt));
             evidence.undecided.extend(doubts);
-            let unreadable = run.plan.application.iter().flat_map(|it| &it.discovered.unreadable);
-            evidence.undecided.extend(unreadable.cloned());
+            let discovered = run.plan.application.as_ref().map(|plan| &plan.discovered);
+            let discovered = discovered.filter(|found| !found.outputs.is_empty());
+            evidence.undecided.extend(discovered.iter().flat_map(|it| it.unreadable.clone()));
             if evidence.reference_problem.is_none() {
                 evidence.reference_problem = blind_spot(&comparison, spec.deterministic);
             }
-            section.unwatched = stores::unwatched(&expectation.shifted.application);
+            section.unwatched = match discovered {
+                Some(found) => found.unwatched.clone(),
+                None => stores::unwatched(&expectation.shifted.application),
+            };
             let (counts, held): (Vec<u64>, _) =
                 evidence::held_work(recorded, expectation).into_iter().unzip();
             history.stuck = if evidence.stuck.is_some() { counts.into_iter().max() } else { None };

@@ -6,15 +6,12 @@ use super::wire::{Reply, call, call_all, command};
 use crate::connector::SendError;
 use crate::session::Connection;
 use crate::{libraries, pattern, rows};
+use aftermath_core::application::cells::EXPIRES;
 use aftermath_core::application::{Channel, Row, Source, Store};
 use aftermath_core::ids;
 use std::collections::BTreeMap;
 
 const SELECT: &str = "SELECT ";
-
-/// A run without faults outlasts keys that expire within this time, unless its `drain_within` is
-/// short. They are thus no part of its end state, ms.
-const FLEETING_MS: u64 = 200_000;
 
 /// A key, with the name of its type.
 struct Key {
@@ -100,7 +97,7 @@ fn rows_of(connection: &mut Connection, key: &Key) -> Result<Vec<Row>, SendError
     let row_of = |cells: &[Reply]| {
         let mut row = Row::from([("key".to_string(), key.name.clone())]);
         if expires {
-            row.insert("expires".to_string(), "true".to_string());
+            row.insert(EXPIRES.to_string(), "true".to_string());
         }
         for (column, cell) in columns.iter().zip(cells) {
             rows::add_cell(&mut row, column, cell.text());
@@ -136,9 +133,7 @@ fn stores_of_database(connection: &mut Connection, start: &str) -> Result<Vec<St
         let Key { bytes, name, kind } = key;
         let prefix = name.split_once(':').map(|(prefix, _)| format!("{prefix}:*"));
         let group = ids::without_ids(prefix.as_ref().unwrap_or(name));
-        let left_ms = call(connection, command(&[b"PTTL", bytes]))?.count();
-        let is_exempt = pattern::matches_any(&of_libraries, name)
-            || left_ms.is_some_and(|left_ms| left_ms <= FLEETING_MS);
+        let is_exempt = pattern::matches_any(&of_libraries, name);
         let source_of = |channel| match start {
             "" => Source::Channel(channel),
             _ => Source::Keys(format!("{start}{name}")),

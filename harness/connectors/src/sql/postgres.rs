@@ -24,7 +24,7 @@ const DIALECT: Dialect = Dialect {
         from pg_class
             join pg_namespace on pg_namespace.oid = relnamespace
             join pg_attribute on attrelid = pg_class.oid and attnum > 0 and not attisdropped
-        where relkind in ('r', 'p') and not relispartition
+        where relkind in ('r', 'p', 'm') and relispopulated and not relispartition
             and nspname <> 'information_schema' and not starts_with(nspname, 'pg_')",
     quote: "\"",
 };

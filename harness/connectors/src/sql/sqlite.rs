@@ -22,18 +22,14 @@ use std::os::unix::fs::DirBuilderExt;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-/// A virtual table, such as an index of FTS5, has shadow tables only if this SQLite knows its module.
-/// Otherwise those are ordinary tables. The limit keeps the join from being made first.
+/// A full-text index is read through the shadow tables that have a row for each document. The virtual
+/// table itself may show the rows of another table, whatever the index has.
 const DIALECT: Dialect = Dialect {
     catalog: r#"
         select t.name, printf('"%w"', t.name), c.name, c.type
-        from (
-            select name from pragma_table_list own
-            where schema = 'main' and name not glob 'sqlite_*' and (type = 'table' or type = 'virtual'
-                and exists (select 1 from pragma_table_list
-                    where type = 'shadow' and instr(name, own.name || '_') = 1))
-            limit -1
-        ) t join pragma_table_info(t.name) c"#,
+        from pragma_table_list t join pragma_table_info(t.name) c
+        where t.schema = 'main' and t.name not glob 'sqlite_*' and (t.type = 'table'
+            or t.type = 'shadow' and (t.name glob '*_content' or t.name glob '*_docsize'))"#,
     quote: "\"",
 };
 

@@ -24,10 +24,13 @@ pub fn stores(
         let is_plain = name.bytes().all(|byte| byte.is_ascii_lowercase() || byte == b'_')
             && !RESERVED.contains(&name.as_str());
         let query = format!("select * from {}", if is_plain { &name } else { from.trim() });
-        let table = database
-            .query(&format!("select * from {from}"))
-            .map_err(|error| io::Error::other(format!("cannot read `{name}`: {error}")))?;
-        let store = Store::of_table(&name, source_of(query), table);
+        let store = match database.query(&format!("select * from {from}")) {
+            Ok(table) => Store::of_table(&name, source_of(query), table),
+            Err(error) => Store {
+                error: Some(error.to_string()),
+                ..Store::of_size(&name, source_of(query), 0)
+            },
+        };
         stores.push(Store { is_exempt: libraries::has_table(&name), ..store });
     }
     Ok(stores)

@@ -42,6 +42,9 @@ pub const STATUS: &str = "#status";
 pub const LOCATION: &str = "#location";
 pub const PAGE: &str = "#page";
 
+/// The column of a key of Redis that has a time to live.
+pub const EXPIRES: &str = "expires";
+
 /// The further column of a row that a large table had before the load, and no longer has.
 pub const REMOVED: &str = "#removed";
 

@@ -65,6 +65,8 @@ pub struct Discovered {
     pub servers: BTreeMap<String, Server>,
     /// Why no run can hold, for each place that the inputs may change and that cannot be read.
     pub unreadable: Vec<String>,
+    /// The places that the inputs change, and that the scenario has dropped or a library owns.
+    pub unwatched: Vec<String>,
 }
 
 /// When a message is sent, and how often.
@@ -222,6 +224,8 @@ pub struct OutputLog {
     /// The hidden rows of its [seed](super::Seed) whose ids are in the rows of some output. Only the
     /// plain reference run looks for them.
     pub pointed_at: Vec<Row>,
+    /// Whether it lacked a key without a time to live, which a repeated `GET` has then written.
+    pub has_rebuilt_lasting_key: bool,
     /// Why the final read failed, if it did.
     pub error: Option<String>,
     /// The omission of the last successful read.

@@ -1,15 +1,15 @@
 //! The places in which an application keeps data, whether or not an output reads them.
 
 use super::cells::DIGEST;
-use super::masks::Mask;
+use super::masks::{Mask, Masked};
 use super::{Row, Source, Table};
 use crate::hash::TraceHash;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::hash::{Hash, Hasher};
 
-/// Only a time of day is generated and shorter than this.
-const GENERATED_LENGTH_MIN: usize = 9;
+/// A text of at most this length has no id, and no time that a heartbeat changes within a day.
+const DATE_LENGTH: usize = 10;
 
 /// A table, a stream, a group of keys, a kind of call or a file, as it is at one time.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -25,12 +25,13 @@ pub struct Store {
     pub size: u64,
     /// A hash of the values of each column. There are none if its rows never change.
     pub digests: BTreeMap<String, u64>,
-    /// A hash of its rows without their times and ids.
-    pub masked_digest: u64,
+    /// A hash of its rows in which times count only by their hours, and the same without ids.
+    pub rough_digests: [u64; 2],
+    /// Why it cannot be read, if it cannot.
+    pub error: Option<String>,
     /// Whether it only carries work: the application consumes it, or it is the channel of an input.
     pub is_transit: bool,
-    /// Whether it has no lasting data of the application: it belongs to a known library, or all of it
-    /// is about to expire.
+    /// Whether a known library keeps its own state in it.
     pub is_exempt: bool,
     /// Whether an input writes it directly, so that it changes even if the application does nothing.
     pub is_input: bool,
@@ -56,7 +57,8 @@ impl Store {
             source,
             size,
             digests: BTreeMap::new(),
-            masked_digest: 0,
+            rough_digests: [0; 2],
+            error: None,
             is_transit: false,
             is_exempt: false,
             is_input: false,
@@ -79,29 +81,38 @@ impl Store {
     }
 
     pub fn add_row(&mut self, row: &Row) {
-        let mut masked = TraceHash::default();
+        let mut rough = [TraceHash::default(), TraceHash::default()];
         for (column, text) in row {
             let mut hasher = TraceHash::default();
             text.hash(&mut hasher);
             self.add_digest(column, hasher.finish());
-            column.hash(&mut masked);
             // The digest of a file looks like an id, and stands for all of its content.
-            if column == DIGEST || (text.len() < GENERATED_LENGTH_MIN && !text.contains(':')) {
-                text.hash(&mut masked);
-            } else {
-                Mask::Ids.apply(text).text.hash(&mut masked);
+            let is_short = text.len() <= DATE_LENGTH && !text.contains(':') && !is_unix_time(text);
+            if column == DIGEST || is_short {
+                rough.iter_mut().for_each(|hasher| (column, text).hash(hasher));
+                continue;
             }
+            let Masked { text, values, times } = Mask::Ids.apply(text);
+            let hours = Vec::from_iter(times.iter().map(|seconds| seconds / 3_600));
+            rough.iter_mut().for_each(|hasher| (column, &text, &hours).hash(hasher));
+            values.hash(&mut rough[0]);
         }
-        self.masked_digest = self.masked_digest.wrapping_add(masked.finish());
+        self.add_rough_digests(rough.map(|hasher| hasher.finish()));
         self.size += 1;
     }
 
     /// Adds the rows of another store.
     pub fn add(&mut self, other: &Store) {
         self.size += other.size;
-        self.masked_digest = self.masked_digest.wrapping_add(other.masked_digest);
+        self.add_rough_digests(other.rough_digests);
         for (column, digest) in &other.digests {
             self.add_digest(column, *digest);
+        }
+    }
+
+    fn add_rough_digests(&mut self, digests: [u64; 2]) {
+        for (sum, digest) in self.rough_digests.iter_mut().zip(digests) {
+            *sum = sum.wrapping_add(digest);
         }
     }
 
@@ -116,4 +127,8 @@ impl Store {
     pub fn among<'a>(&self, others: &'a [Store]) -> Option<&'a Store> {
         others.iter().find(|other| other.on == self.on && other.source == self.source)
     }
+}
+
+fn is_unix_time(text: &str) -> bool {
+    text.len() == DATE_LENGTH && text.bytes().all(|byte| byte.is_ascii_digit())
 }

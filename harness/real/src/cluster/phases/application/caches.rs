@@ -1,14 +1,16 @@
 //! Finds out whether the keys that a run lacks at its end were only cached.
 //!
-//! Neither a name nor a time to live proves that. So the requests that only read are sent once more,
-//! and a key that comes back with the rows of the reference run counts as present. That is tried only
-//! for discovered keys of Redis, and only if some other request writes.
+//! Neither a name nor a time to live proves that. So the requests that only read are sent again, and a
+//! key that comes back with the rows of the reference run counts as present. A `GET` may also write data,
+//! as one that counts views does. So a second round must leave the key as it is, and a key that never
+//! expires keeps the run from holding. This is tried only for discovered keys of Redis.
 
 use super::ask::ask_patiently;
 use super::inputs::Sender;
 use super::outputs::read_request;
 use super::progress::Progress;
 use crate::error::Result;
+use aftermath_core::application::cells::EXPIRES;
 use aftermath_core::application::{Destination, Goal, Reading, Row, Source};
 use std::collections::BTreeSet;
 
@@ -32,22 +34,17 @@ pub fn refill(progress: &Progress, sender: &Sender) -> Result<()> {
     if incomplete.is_empty() || [0, application.messages.len()].contains(&reading.len()) {
         return Ok(());
     }
-    for message in reading {
-        if run.recorded.lock().application.sent[message].acknowledged_ns.is_some() {
-            sender.exchange(message, true)?;
-        }
-    }
-    for (output, goal) in incomplete {
-        let Ok(Reading { rows, .. }) =
-            ask_patiently(run, run.readers[output], read_request(progress, output))?
-        else {
-            continue;
-        };
+    let first_round = read_after(progress, sender, &reading, &incomplete)?;
+    let second_round = read_after(progress, sender, &reading, &incomplete)?;
+    for ((output, goal), (rows, again)) in
+        incomplete.into_iter().zip(first_round.into_iter().zip(second_round))
+    {
         let present =
             BTreeSet::from_iter(rows_of(output).into_iter().filter_map(|mut row| row.remove(KEY)));
         let is_rebuilt = |row: &Row| {
             let shown = goal.view.reduce(std::slice::from_ref(row));
             row.get(KEY).is_some_and(|key| !present.contains(key))
+                && again.contains(row)
                 && shown.iter().all(|it| goal.rows.contains(it))
         };
         let rebuilt = Vec::from_iter(rows.into_iter().filter(is_rebuilt));
@@ -57,7 +54,30 @@ pub fn refill(progress: &Progress, sender: &Sender) -> Result<()> {
                 "{name} lacked keys at the end, and a GET of the inputs rebuilt them"
             ));
         }
-        run.recorded.lock().application.outputs[output].rows.extend(rebuilt);
+        let log = &mut run.recorded.lock().application.outputs[output];
+        log.has_rebuilt_lasting_key = rebuilt.iter().any(|row| !row.contains_key(EXPIRES));
+        log.rows.extend(rebuilt);
     }
     Ok(())
+}
+
+/// Sends these messages again, and returns the rows of these outputs. One that cannot be read has none.
+fn read_after(
+    progress: &Progress,
+    sender: &Sender,
+    messages: &[usize],
+    outputs: &[(usize, &Goal)],
+) -> Result<Vec<Vec<Row>>> {
+    let run = progress.run;
+    for message in messages {
+        if run.recorded.lock().application.sent[*message].acknowledged_ns.is_some() {
+            sender.exchange(*message, true)?;
+        }
+    }
+    let read = |(output, _): &(usize, &Goal)| {
+        let reading =
+            ask_patiently::<Reading>(run, run.readers[*output], read_request(progress, *output))?;
+        Ok(reading.unwrap_or_default().rows)
+    };
+    outputs.iter().map(read).collect()
 }
