@@ -25,6 +25,7 @@ use crate::expect::expectation::ExpectedOutputs;
 use crate::expect::stores;
 use crate::explain::{causes, diagram};
 use crate::measure::cost;
+use crate::plan::ReferenceVariation;
 use crate::plan::references::ReferenceRuns;
 use aftermath_core::application::{Application, Sent};
 use aftermath_core::claims::Claims;
@@ -66,7 +67,10 @@ pub fn record(judged: &ApplicationRun, id: RunId) -> Record {
         Ok((_, expectation)) => {
             let mut evidence = evidence::collect(spec, recorded, expectation);
             let is_pending = evidence::is_pending(recorded, expectation);
-            let references = judged.references;
+            let references = &|variation: &ReferenceVariation| {
+                tracing::debug!(target: "aftermath", "asks for the reference run {variation:?}");
+                (judged.references)(variation)
+            };
             let has_same_clock =
                 spec.deterministic && faults.iter().all(|fault| !fault.kind.starts_with("clock"));
             let comparison = RunComparison {

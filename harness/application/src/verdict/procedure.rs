@@ -90,6 +90,16 @@ impl RunComparison<'_> {
                     .excuse(compared)?;
             }
         }
+        for ((number, compared), found) in group.iter().zip(&outputs).zip(&chosen.differences) {
+            tracing::debug!(
+                target: "aftermath",
+                "{} differs in {} rows from the run with the copies {:?}, and {} of those count",
+                self.outputs()[*number].name,
+                found.count(),
+                chosen.copies,
+                compared.differences.violations(&self.outputs()[*number])
+            );
+        }
         let mut each = group.iter().zip(&outputs);
         let has_right_rows = is_explained
             && each.all(|(number, it)| it.differences.violations(&self.outputs()[*number]) == 0);
