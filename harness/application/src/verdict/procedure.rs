@@ -142,7 +142,9 @@ impl RunComparison<'_> {
         };
         // A column that only numbers the rows differs when inputs change places. A run with the
         // inputs reversed shows such columns.
-        if differs(&trials, &|output, found| may_be_by_order(&self.outputs()[output], found)) {
+        if differs(&trials, &|output, found| {
+            may_be_by_order(&self.outputs()[output], found) || found.doubtful_link.is_some()
+        }) {
             let reversed = (self.references)(&ReferenceVariation::Reversed)?;
             if let Some(refined) = shape.with_row_numbers(self.outputs(), &reversed, self.run) {
                 trials = self.with_search(&refined, group, |search| search.run())?;
