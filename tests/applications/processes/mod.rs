@@ -14,6 +14,7 @@
 //! | `polls` | outputs that change by a timer or with the date |
 //! | `packed` | outputs in gzip files, whole and torn |
 //! | `unwatched` | outputs that miss data, and discovered ones |
+//! | `ledger` | bugs that show only in a discovered output or in a reply |
 //! | `recipe` | the cache of a recipe's data |
 //! | `migrations` | tasks that run once, unless a copy of the disks cannot replace them |
 //! | `images/` | nodes and servers from container images, and their cache |
@@ -30,6 +31,7 @@ mod consumer;
 mod flows;
 mod images;
 mod known_findings;
+mod ledger;
 mod machine;
 mod merging;
 mod migrations;

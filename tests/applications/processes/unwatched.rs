@@ -48,7 +48,7 @@ fn an_output_that_has_only_some_orders_is_blind() {
 
 #[test]
 #[ignore = "gate"]
-fn a_filter_that_writes_only_its_position_and_a_log_holds() {
+fn a_filter_holds_with_its_position_and_once_its_log_is_dropped() {
     let project = shop_with("[outputs.orders]\nsqlite = 'shop.db'\nsql = 'select * from orders'");
     let filter = "def store(order, amount):
     database = sqlite3.connect('shop.db', isolation_level=None)
@@ -58,6 +58,10 @@ fn a_filter_that_writes_only_its_position_and_a_log_holds() {
     if amount == 7:
         return";
     project.edit("shop.py", "def store(order: str, amount: int) -> None:", filter);
+    sweep(&project, "correct", 3);
+    let reason = &project.records()[0].reasons[0];
+    assert!(reason.contains("`shop_log = false`") && !reason.contains("offsets"), "{reason}");
+    project.edit("shop.toml", "\nabout =", "\ndiscovered.shop_log = false\nabout =");
     sweep(&project, "correct", 0);
 }
 

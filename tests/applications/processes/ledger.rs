@@ -1,0 +1,151 @@
+//! The designs of `ledger.py`, whose bugs show only in a discovered output or in a reply.
+
+use super::project::Project;
+use aftermath_record::record::Status;
+
+const AFTER_COMMITS: [&str; 4] = ["--faults", "process-crash", "--step", "sync"];
+
+/// A design with these further lines, which begin in the table of its input.
+fn ledger(design: &str, lines: &str) -> Project {
+    let scenario = format!(
+        r#"drain_within = "2s"
+        vars = {{ DESIGN = "{design}", BUGGY = "", SEEDED = 5 }}
+        nodes = [{{ role = "api", start = 'exec python3 -BS "$HERE/ledger.py"' }}]
+        case = [{{ name = "correct" }}, {{ name = "buggy", set = {{ "vars.BUGGY" = "yes" }} }}]
+        [inputs.orders]
+        http = "POST http://api:8000/orders"
+        count = 3
+        {lines}"#
+    );
+    Project::of_program("ledger.py", &scenario)
+}
+
+/// The reasons of all runs of a sweep that has this exit code.
+#[track_caller]
+fn sweep(project: &Project, case: &str, options: &[&str], exit_code: i32) -> String {
+    project.aftermath(&[&["sweep", "app.toml", "--case", case], options].concat()).exits(exit_code);
+    project.records().into_iter().flat_map(|record| record.reasons).collect()
+}
+
+#[track_caller]
+fn assert_only_the_bug_breaks(project: &Project, options: &[&str], reason: &str) {
+    let reasons = sweep(project, "buggy", options, 1);
+    assert!(reasons.contains(reason), "{reasons}");
+    sweep(project, "correct", options, 0);
+}
+
+#[test]
+#[ignore = "gate"]
+fn a_table_with_any_name_is_watched_until_a_line_drops_it() {
+    assert_only_the_bug_breaks(&ledger("lease", ""), &AFTER_COMMITS, "1 row of leases was lost");
+    sweep(&ledger("lease", "[discovered]\nleases = false"), "buggy", &AFTER_COMMITS, 0);
+}
+
+#[test]
+#[ignore = "gate"]
+fn a_lost_update_of_a_large_table_is_broken_and_costs_no_precision() {
+    let project = ledger("stock", "");
+    project.edit("app.toml", "SEEDED = 5", "SEEDED = 25000");
+    assert_only_the_bug_breaks(&project, &AFTER_COMMITS, "stock is 10 instead of 9 for sku = 1");
+    for record in project.records() {
+        let products = &record.application().unwrap().outputs[1];
+        assert_eq!((products.counts.unwrap().delivered, products.period_ns / 100_000_000), (3, 0));
+    }
+}
+
+#[test]
+#[ignore = "gate"]
+fn a_row_without_its_file_is_broken_and_a_spare_file_is_not() {
+    let options = [&AFTER_COMMITS[..], &["--step", "rename"]].concat();
+    assert_only_the_bug_breaks(&ledger("upload", ""), &options, "1 row of media_txt was lost");
+}
+
+#[test]
+#[ignore = "gate"]
+fn two_guests_must_not_both_be_told_that_they_have_one_seat() {
+    let options = ["--faults", "overlap", "--step", "lock"];
+    assert_only_the_bug_breaks(&ledger("seat", ""), &options, "booked = true instead of false");
+}
+
+mod wide {
+    use super::*;
+
+    #[test]
+    #[ignore = "wide"]
+    fn a_lost_deletion_or_renewal_is_broken_in_a_table_of_any_size() {
+        for (design, reason) in [("deletion", "was unexpected"), ("token", "was not updated")] {
+            for seeded in ["SEEDED = 3", "SEEDED = 2000"] {
+                let project = ledger(design, "");
+                project.edit("app.toml", "SEEDED = 5", seeded);
+                assert_only_the_bug_breaks(&project, &AFTER_COMMITS, reason);
+            }
+        }
+    }
+
+    #[test]
+    #[ignore = "wide"]
+    fn a_heartbeat_hides_no_update_in_its_column() {
+        assert_only_the_bug_breaks(&ledger("heartbeat", ""), &AFTER_COMMITS, "of dates");
+    }
+
+    #[test]
+    #[ignore = "wide"]
+    fn rows_that_any_restart_moves_to_another_file_are_not_called_lost() {
+        let reasons = sweep(&ledger("compacted", ""), "correct", &AFTER_COMMITS, 3);
+        assert!(reasons.contains("a mere restart also takes rows"), "{reasons}");
+    }
+
+    #[test]
+    #[ignore = "wide"]
+    fn a_stated_guarantee_counts_spare_files_and_needs_a_known_name() {
+        let options = ["--faults", "process-crash", "--step", "rename"];
+        let project = ledger("upload", "[discovered]\nmedia_txt.guarantee = 'exactly-once'");
+        assert!(sweep(&project, "correct", &options, 1).contains("was duplicated"));
+        project.edit("app.toml", "media_txt", "media");
+        project.aftermath(&["sweep", "app.toml"]).exits(2).complains("`media_txt`");
+    }
+
+    #[test]
+    #[ignore = "wide"]
+    fn a_code_in_a_reply_must_be_the_one_whose_hash_is_stored() {
+        let project = ledger("voucher", "[discovered]\nvouchers.end_to_end = true");
+        assert_only_the_bug_breaks(&project, &AFTER_COMMITS, "has a code that does not match");
+        project.edit("app.toml", "count = 3", "count = 3\nignore_reply = ['code']");
+        sweep(&project, "buggy", &AFTER_COMMITS, 0);
+    }
+
+    #[test]
+    #[ignore = "wide"]
+    fn errors_of_graphql_acknowledge_nothing() {
+        let options = ["--faults", "process-crash", "--step", "answer"];
+        assert_only_the_bug_breaks(&ledger("graphql", ""), &options, "1 row of orders was lost");
+    }
+
+    #[test]
+    #[ignore = "wide"]
+    fn stated_rows_bind_an_overtaken_input_only_if_the_output_is_ordered() {
+        let output =
+            "[outputs.plans]\nsqlite = 'app.db'\nsql = 'select * from plans'\nkey = ['user']
+            rows = [{ user = 0, version = 2 }, { user = 1, version = 3 }]\nordered = true";
+        let options = ["--faults", "overlap", "--step", "lock"];
+        let project = ledger("status", output);
+        assert_only_the_bug_breaks(&project, &options, "version is 1 instead of 2");
+        project.edit("app.toml", "ordered = true", "");
+        sweep(&project, "buggy", &options, 0);
+    }
+
+    #[test]
+    #[ignore = "wide"]
+    fn an_http_output_uses_the_login_of_its_input_or_its_own_headers() {
+        let header = "headers = { Authorization = 'Bearer {login.token}' }";
+        let login = "login = ['POST http://api:8000/login']";
+        let output = "[outputs.orders]\nhttp = 'http://api:8000/orders'";
+        for lines in [[login, header, output], [login, output, header]] {
+            let project = ledger("lease", &lines.join("\n"));
+            sweep(&project, "correct", &AFTER_COMMITS, 0);
+            assert!(project.records().iter().all(|record| record.status == Status::Held));
+        }
+        let without = ledger("lease", &[login, output].join("\n"));
+        without.aftermath(&["sweep", "app.toml"]).exits(2).complains("401");
+    }
+}

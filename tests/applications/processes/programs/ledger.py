@@ -1,0 +1,175 @@
+"""An API with many small designs, of which $DESIGN chooses one. Each has one bug if $BUGGY is set.
+
+Most write twice for a request, and skip the second write if the first has been made. Their bug is
+that the two writes are no transaction.
+"""
+
+import hashlib
+import json
+import os
+import sqlite3
+import time
+import uuid
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from pathlib import Path
+from threading import Thread
+
+IS_BUGGY = bool(os.environ.get("BUGGY"))
+SEEDED = int(os.environ.get("SEEDED", "5"))
+
+
+def connect():
+    return sqlite3.connect("app.db", isolation_level=None, timeout=30)
+
+
+def is_first(db, ref):
+    """Stores an order. The transaction stays open for the second write, unless the design is buggy."""
+    if not IS_BUGGY:
+        db.execute("begin immediate")
+    return db.execute("insert or ignore into orders values (?)", [ref]).rowcount
+
+
+def save(path, text):
+    Path("draft").write_text(text)
+    os.replace("draft", path)
+
+
+def lease(db, ref, _):
+    if is_first(db, ref):
+        db.execute("insert into leases values (?)", [ref])
+
+
+def stock(db, ref, n):
+    if is_first(db, ref):
+        db.execute("update products set stock = stock - 1 where sku = ?", [n])
+
+
+def deletion(db, ref, n):
+    if is_first(db, ref):
+        db.execute("delete from products where sku = ?", [n])
+
+
+def token(db, ref, n):
+    if is_first(db, ref):
+        db.execute("update products set token = ? where sku = ?", [uuid.uuid4().hex, n])
+
+
+def heartbeat(db, ref, n):
+    """A thread keeps another row of the same column up to date."""
+    if is_first(db, ref):
+        db.execute("update dates set day = '2028-06-15' where name = ?", [str(n)])
+
+
+def upload(db, ref, _):
+    if db.execute("select 1 from uploads where ref = ?", [ref]).fetchone():
+        return
+    path = f"media/{uuid.uuid4().hex}.txt"
+    if not IS_BUGGY:
+        save(path, ref)
+    db.execute("insert into uploads values (?, ?)", [ref, path])
+    if IS_BUGGY:
+        save(path, ref)
+
+
+def compacted(db, ref, _):
+    """Correct. Each start moves the journal into a file that no run without faults has."""
+    db.execute("insert or ignore into orders values (?)", [ref])
+    with open("journal.jsonl", "a") as journal:
+        print(json.dumps({"ref": ref}), file=journal)
+
+
+def voucher(db, ref, _):
+    """The buggy design answers a repeat with a code whose hash it has not stored."""
+    code = uuid.uuid4().hex
+    digest = hashlib.sha256(code.encode()).hexdigest()
+    is_new = db.execute("insert or ignore into vouchers values (?, ?)", [ref, digest]).rowcount
+    return {"code": code if is_new or IS_BUGGY else None}
+
+
+def seat(db, ref, n):
+    """The first two guests want the same seat."""
+    if not IS_BUGGY:
+        db.execute("begin immediate")
+    number = max(n, 2)
+    holder = db.execute("select guest from seats where seat = ?", [number]).fetchone()
+    if holder is None:
+        db.execute("insert or replace into seats values (?, ?)", [number, ref])
+    return {"booked": holder in (None, (ref,))}
+
+
+def status(db, _, n):
+    """All events are about one user. The buggy design lets an older one overwrite a newer one."""
+    guard = "" if IS_BUGGY else "where version < excluded.version"
+    db.execute(f"insert into plans values (?, ?) on conflict do update set version = ?2 {guard}", [n // 3, n])
+
+
+def graphql(db, ref, _):
+    """The first request after a restart fails. Only the correct design says so."""
+    if Path("restarted").exists():
+        Path("restarted").unlink()
+        if not IS_BUGGY:
+            return {"data": None, "errors": [{"message": "still starting"}]}
+    else:
+        db.execute("insert or ignore into orders values (?)", [ref])
+    return {"data": {"ref": ref}}
+
+
+class Api(BaseHTTPRequestHandler):
+    def answer(self, code, reply):
+        text = json.dumps(reply or {}).encode()
+        head = f"HTTP/1.0 {code} -\r\nContent-Length: {len(text)}\r\n\r\n"
+        self.wfile.write(head.encode() + text)
+
+    def do_GET(self):
+        if self.headers["Authorization"] != "Bearer made-up-token":
+            return self.answer(401, None)
+        return self.answer(200, [{"ref": ref} for (ref,) in connect().execute("select * from orders")])
+
+    def do_POST(self):
+        body = self.rfile.read(int(self.headers["Content-Length"]))
+        if self.path == "/login":
+            return self.answer(200, {"token": "made-up-token"})
+        request = json.loads(body)
+        db = connect()
+        reply = globals()[os.environ["DESIGN"]](db, request["id"], request["n"])
+        db.commit()
+        db.close()
+        return self.answer(200, reply)
+
+
+def beat():
+    while True:
+        connect().execute("insert or replace into dates values ('beat', datetime())")
+        time.sleep(1)
+
+
+def set_up(db):
+    db.executescript(f"""
+        pragma journal_mode = wal;
+        create table orders (ref primary key) without rowid;
+        create table leases (ref);
+        create table uploads (ref, path);
+        create table vouchers (ref primary key, digest);
+        create table seats (seat primary key, guest);
+        create table plans (user primary key, version);
+        create table dates (name primary key, day);
+        insert into dates values ('1', '2028-01-01'), ('2', '2028-01-01'), ('3', '2028-01-01');
+        create table products as
+            with recursive all_of(sku) as (select 1 union all select sku + 1 from all_of limit {SEEDED})
+            select sku, 10 as stock, hex(randomblob(16)) as token from all_of;""")
+    os.mkdir("media")
+
+
+if __name__ == "__main__":
+    # This connection keeps the log of SQLite from being removed after each request.
+    lasting = connect()
+    if not os.path.exists("media"):
+        set_up(lasting)
+    elif os.environ["DESIGN"] == "graphql":
+        Path("restarted").touch()
+    elif os.path.exists("journal.jsonl"):
+        os.rename("journal.jsonl", f"snapshot.{uuid.uuid4().hex}")
+    lasting.execute("select * from orders").fetchall()
+    if os.environ["DESIGN"] == "heartbeat":
+        Thread(target=beat, daemon=True).start()
+    ThreadingHTTPServer(("0.0.0.0", 8000), Api).serve_forever(600)
