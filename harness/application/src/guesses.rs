@@ -76,10 +76,21 @@ impl NameGuess {
     }
 }
 
+/// Whether a link that is to be certain, or else any link, leaves a column out as the id of an attempt.
+pub fn is_of_attempt(column: &str, is_certain: bool) -> bool {
+    is_of_tracing(column) || (is_certain && NameGuess::AttemptId.fits(column))
+}
+
 /// The words of the last part of a column's name, in small letters: "order" and "id" for
 /// `payload.orderId`.
 pub fn words_of(column: &str) -> Vec<String> {
     words_in(column.trim_start_matches(INHERITED).rsplit('.').next().unwrap_or_default())
+}
+
+/// Whether a column has exactly one of the names that W3C Trace Context and OpenTelemetry give to the ids
+/// of an attempt. As with the tables of a known library, that is no guess.
+fn is_of_tracing(column: &str) -> bool {
+    matches!(&words_of(column).concat()[..], "traceid" | "spanid" | "traceparent")
 }
 
 /// Whether a column is the id of its own row.

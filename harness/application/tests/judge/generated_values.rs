@@ -156,11 +156,14 @@ fn a_row_that_may_be_lost_breaks_no_link() {
 }
 
 #[test]
-fn times_and_the_ids_of_processes_are_no_links() {
+fn times_and_the_ids_of_traces_and_processes_are_no_links() {
     let times: Rows = |world| with(world, "at", |_, input| time(input));
+    let traces: Rows = |world| with_uuid(world, "trace_id");
     let process: Rows = |world| with(world, "by", |_, _| uuid(world.seed + 1, 0));
     let other_id = &*uuid(9, 9);
-    for (rows, column, text) in [(times, "at", "1798758099.5"), (process, "by", other_id)] {
+    for (rows, column, text) in
+        [(times, "at", "1798758099.5"), (traces, "trace_id", other_id), (process, "by", other_id)]
+    {
         let model = Model::of_outputs("", &[("one", "", rows), ("other", "", rows)]);
         assert_held(&model.judge_changed(&ALL, set(1, column, Some(text))));
     }

@@ -2,7 +2,7 @@
 //! two links, the program has put it in the wrong place, as a secret token in a public address.
 
 use super::ValueLink;
-use crate::guesses::NameGuess;
+use crate::guesses::is_of_attempt;
 use crate::rows::differences::BrokenLink;
 use crate::rows::state::{OutputState, RowSlot};
 use crate::rows::wording;
@@ -50,7 +50,7 @@ fn joints<'a>(links: &[&'a ValueLink], state: &'a OutputState) -> Vec<(Cell<'a>,
     let mut first_cells: BTreeMap<&String, Cell> = BTreeMap::new();
     let mut joints = Vec::new();
     for (link, own) in links.iter().enumerate() {
-        let counts = |slot: &&RowSlot| !own.is_certain || !NameGuess::AttemptId.fits(&slot.column);
+        let counts = |slot: &&RowSlot| !is_of_attempt(&slot.column, own.is_certain);
         for slot in own.slots.iter().filter(counts) {
             for (value, row) in state.values_in(slot).iter().filter(|(value, _)| is_random(value)) {
                 let cell = Cell { link, slot, row };

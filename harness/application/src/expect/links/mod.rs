@@ -34,7 +34,7 @@ pub use sizes::outgrown_numbers;
 pub use times::{colliding_times, is_steady, moved_times};
 pub use updates::lost_updates;
 
-use crate::guesses::{NameGuess, is_id, names_output};
+use crate::guesses::{is_id, is_of_attempt, names_output};
 use crate::rows::state::{OutputState, RowSlot};
 use aftermath_core::application::{Output, Row, Source, counted};
 use std::collections::{BTreeMap, BTreeSet};
@@ -134,7 +134,7 @@ impl LinkEvidence<'_> {
     }
 
     fn is_of_attempt(&self, slot: &RowSlot) -> bool {
-        self.is_certain && NameGuess::AttemptId.fits(&slot.column)
+        is_of_attempt(&slot.column, self.is_certain)
     }
 
     fn may_point_at(&self, slot: &RowSlot, owner: &RowSlot) -> bool {
