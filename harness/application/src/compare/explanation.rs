@@ -197,6 +197,11 @@ impl ReferenceSearch<'_> {
         let mut doubtful = None;
         if broken.is_empty() {
             doubtful = broken_among(&self.shape.possible_links).into_iter().next();
+            for choices in &self.shape.pointers {
+                let each = choices.chunks(1).map(|link| broken_among(link).into_iter().next());
+                doubtful =
+                    doubtful.or(each.collect::<Option<Vec<_>>>().and_then(|mut all| all.pop()));
+            }
         }
         // Times can be compared with those of the reference run only if both runs have one clock.
         for slot in &self.shape.steady_times {

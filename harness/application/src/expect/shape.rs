@@ -22,6 +22,8 @@ pub struct OutputShape {
     pub links: Vec<ValueLink>,
     /// The links that there are if names mean nothing.
     pub possible_links: Vec<ValueLink>,
+    /// For each column that may point at row numbers, the links of which one should hold.
+    pub pointers: Vec<Vec<ValueLink>>,
     /// The slots whose times are near each other in the runs without faults.
     pub steady_times: Vec<RowSlot>,
     /// The slots in which the runs without faults agree on the rows that keep their first values.
@@ -44,6 +46,7 @@ impl OutputShape {
             views,
             links: Vec::new(),
             possible_links: Vec::new(),
+            pointers: Vec::new(),
             steady_times: Vec::new(),
             steady_updates: Vec::new(),
             row_numbers: BTreeSet::new(),
@@ -76,6 +79,7 @@ impl OutputShape {
         let evidence =
             LinkEvidence { outputs, states, row_numbers: &self.row_numbers, is_certain: true };
         self.links = evidence.links();
+        self.pointers = evidence.choices_of_pointers();
         self.possible_links = LinkEvidence { is_certain: false, ..evidence }.links();
         let is_steady = |slot: &&RowSlot| links::is_steady(slot, &states[1], &states[0]);
         self.steady_times = states[0].times.keys().filter(is_steady).cloned().collect();

@@ -278,6 +278,17 @@ fn row_numbers_are_linked_by_their_names() {
 }
 
 #[test]
+fn a_row_number_under_any_name_must_fit_the_ids_of_some_table() {
+    let numbered: Rows = |world| with(world, "id", |place, _| (place + 1).to_string());
+    let pointing: Rows = |world| with(world, "parent", |place, _| (place + 1).to_string());
+    let outputs = [("lines", "", pointing), ("notes", "", numbered), ("orders", "", numbered)];
+    let model = Model::of_outputs("", &outputs);
+    assert_held(&model.judge_changed(&ALL, set(1, "id", Some("9"))));
+    let dangling = model.judge_changed(&ALL, set(0, "parent", Some("9")));
+    assert_inconclusive(&dangling, r#"ignore = ["parent"]"#);
+}
+
+#[test]
 fn a_row_number_may_end_a_text() {
     let tickets: Rows = |world| with(world, "key", |place, _| format!("ticket:{}", place + 1));
     let model = Model::new("key = ['n']", tickets);

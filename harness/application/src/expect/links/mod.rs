@@ -117,6 +117,28 @@ impl LinkEvidence<'_> {
         groups.into_iter().map(link_of).filter(is_kept).collect()
     }
 
+    /// For each column of row numbers that is no `id` itself, its links to those that it may point at.
+    /// Any tables that get one row for each input have the same numbers, so one of these links is enough.
+    pub fn choices_of_pointers(&self) -> Vec<Vec<ValueLink>> {
+        let numbers =
+            Vec::from_iter(self.states[0].values.keys().filter(|it| self.is_row_number(it)));
+        let choices = |pointer: &&RowSlot| {
+            let owners = numbers.iter().filter(|owner| {
+                owner.output != pointer.output
+                    && self.is_unique(owner)
+                    && self.has_values_of(pointer, owner)
+            });
+            let link_to = |owner: &&RowSlot| ValueLink {
+                slots: [*pointer, *owner].map(RowSlot::clone).into(),
+                owners: [RowSlot::clone(owner)].into(),
+                is_certain: false,
+            };
+            Vec::from_iter(owners.map(link_to))
+        };
+        let pointers = numbers.iter().filter(|slot| !is_id(&slot.column));
+        pointers.map(choices).filter(|links| !links.is_empty()).collect()
+    }
+
     fn is_unique(&self, slot: &RowSlot) -> bool {
         self.states.iter().all(|state| {
             let count = state.values_in(slot).len();
@@ -138,21 +160,21 @@ impl LinkEvidence<'_> {
     }
 
     fn may_point_at(&self, slot: &RowSlot, owner: &RowSlot) -> bool {
-        let is_row_number =
-            |slot: &RowSlot| self.row_numbers.contains(&(slot.output, slot.column.clone()));
-        let is_independent = |slot: &RowSlot| self.outputs[slot.output].is_independent;
-        let is_allowed = if is_row_number(slot) || is_row_number(owner) {
-            if self.is_certain {
-                is_id(&owner.column) && names_output(&slot.column, &self.outputs[owner.output].name)
-            } else {
-                // The ids of any two tables that get one row for each input are equal.
-                is_row_number(slot) && is_row_number(owner) && !is_id(&slot.column)
-            }
+        let is_allowed = if self.is_row_number(slot) || self.is_row_number(owner) {
+            is_id(&owner.column) && names_output(&slot.column, &self.outputs[owner.output].name)
         } else {
             !(self.is_of_attempt(slot) && self.is_of_attempt(owner))
         };
-        is_allowed
-            && slot != owner
+        is_allowed && self.has_values_of(slot, owner)
+    }
+
+    fn is_row_number(&self, slot: &RowSlot) -> bool {
+        self.row_numbers.contains(&(slot.output, slot.column.clone()))
+    }
+
+    fn has_values_of(&self, slot: &RowSlot, owner: &RowSlot) -> bool {
+        let is_independent = |slot: &RowSlot| self.outputs[slot.output].is_independent;
+        slot != owner
             && (slot.output == owner.output || !(is_independent(slot) || is_independent(owner)))
             && self
                 .states
