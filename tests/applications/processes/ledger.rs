@@ -109,7 +109,7 @@ mod wide {
     #[ignore = "wide"]
     fn a_code_in_a_reply_must_be_the_one_whose_hash_is_stored() {
         let project = ledger("voucher", "[discovered]\nvouchers.end_to_end = true");
-        assert_only_the_bug_breaks(&project, &AFTER_COMMITS, "has a code that does not match");
+        assert_only_the_bug_breaks(&project, &AFTER_COMMITS, "has another code than the digest");
         project.edit("app.toml", "count = 3", "count = 3\nignore_reply = ['code']");
         sweep(&project, "buggy", &AFTER_COMMITS, 0);
     }

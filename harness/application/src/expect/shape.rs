@@ -70,6 +70,14 @@ impl OutputShape {
         shape
     }
 
+    pub fn has_row_numbers(&self) -> bool {
+        !self.row_numbers.is_empty()
+    }
+
+    pub fn is_row_number(&self, slot: &RowSlot) -> bool {
+        self.row_numbers.contains(&(slot.output, slot.column.clone()))
+    }
+
     pub fn state_of(&self, run: &Recorded) -> OutputState {
         OutputState::of(&self.views, &self.lack_guarantees, run)
     }

@@ -18,6 +18,7 @@ mod values;
 use super::comparison::{OutputDiff, RunComparison};
 use super::copies::PossibleCopies;
 use crate::expect::shape::OutputShape;
+use crate::plan::ReferenceVariation;
 use crate::rows::differences::MisplacedRow;
 use crate::rows::state::OutputState;
 use aftermath_core::application::Row;
@@ -79,8 +80,14 @@ impl ReplyCheck<'_> {
             return Ok(None);
         }
         let inputs = 0..application.inputs.len();
-        let shapes =
+        let mut shapes =
             Vec::from_iter(inputs.filter_map(|it| ReplyShape::of(application, it, expectation)));
+        if self.shape.has_row_numbers() {
+            let reversed = (self.comparison.references)(&ReferenceVariation::Reversed)?;
+            for shape in &mut shapes {
+                ties::mask_row_numbers(shape, self.shape, [&expectation.plain, &reversed]);
+            }
+        }
         let mut wrong = self.first_wrong(&shapes, chosen)?;
         // A doubtful input may have had an effect that only later replies show.
         for copies in [self.copies.most(), self.copies.fewest()] {

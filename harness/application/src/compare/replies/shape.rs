@@ -23,6 +23,7 @@ pub fn replies_to(run: &Recorded, message: usize) -> Vec<Row> {
     replies
 }
 
+#[derive(Clone)]
 pub struct ReplyShape {
     /// The part of a reply that is compared. The order of a list never is.
     pub view: View,

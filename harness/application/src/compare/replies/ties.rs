@@ -5,9 +5,11 @@
 
 use super::shape::{ReplyShape, replies_to};
 use super::{MessageReplies, WrongReply};
+use crate::expect::shape::OutputShape;
 use crate::guesses::NameGuess;
 use crate::rows::state::{OutputState, RowSlot, sha256};
 use crate::rows::wording;
+use aftermath_core::application::masks::Mask;
 use aftermath_core::application::{Generated, Row};
 use aftermath_core::workload::Recorded;
 use std::collections::BTreeSet;
@@ -59,6 +61,31 @@ pub fn places(
     ties.map(|tie| (tie.field, tie.slot)).collect()
 }
 
+/// Makes generated values of those fields that have the row number of their own row in both of these
+/// runs, which get the inputs in opposite orders. The outputs no longer compare such a number, so a reply
+/// must have the one that its row has got.
+pub fn mask_row_numbers(shape: &mut ReplyShape, outputs: &OutputShape, runs: [&Recorded; 2]) {
+    let states = runs.map(|run| outputs.state_of(run));
+    let first_reply = |run: &Recorded, message: usize| replies_to(run, message).into_iter().next();
+    let pairs = shape
+        .messages
+        .iter()
+        .filter_map(|it| Some([first_reply(runs[0], *it)?, first_reply(runs[1], *it)?]));
+    let pairs = Vec::from_iter(pairs);
+    let changing = pairs.iter().flat_map(|[one, other]| shape.differing_columns(one, other));
+    for column in BTreeSet::from_iter(changing) {
+        let mut masked = shape.clone();
+        masked.view.masks.insert(column.clone(), Mask::Numbers { kept: BTreeSet::new() });
+        let is_tied = |[one, other]: &[Row; 2]| {
+            let lasting = &ties_of(&masked, one, &states[0]) & &ties_of(&masked, other, &states[1]);
+            lasting.iter().any(|tie| tie.field.0 == column && outputs.is_row_number(&tie.slot))
+        };
+        if pairs.iter().all(is_tied) {
+            *shape = masked;
+        }
+    }
+}
+
 impl MessageReplies<'_> {
     /// The first tie that a reply lacks, of those between the `steady` places.
     pub(super) fn broken_tie(
@@ -74,28 +101,42 @@ impl MessageReplies<'_> {
         });
         let lacking = |reply: &Row, state: &OutputState| {
             let (fields, kept) = (fields_of(self.shape, reply), ties_of(self.shape, reply, state));
-            Vec::from_iter(
-                owed.iter().filter(|tie| fields.contains(&tie.field) && !kept.contains(tie)),
-            )
+            // Several tables may have the same row numbers, so one of them is enough.
+            let has_other = |tie: &Tie| {
+                self.check.shape.is_row_number(&tie.slot)
+                    && owed.iter().any(|other| other.field == tie.field && kept.contains(other))
+            };
+            let is_lacking =
+                |tie: &&Tie| fields.contains(&tie.field) && !kept.contains(tie) && !has_other(tie);
+            Vec::from_iter(owed.iter().filter(is_lacking))
         };
-        let mut missing =
-            Vec::from_iter(self.replies.iter().flat_map(|it| lacking(it, self.observed)));
-        if !missing.is_empty()
-            && let Some(repeating) = self.repeating_run()?
-        {
-            let state = self.check.shape.state_of(&repeating);
-            for reply in replies_to(&repeating, self.message) {
-                let usual = lacking(&reply, &state);
-                missing.retain(|tie| {
-                    comparison.is_end_to_end(tie.slot.output) || !usual.contains(tie)
-                });
+        let mut missing = Vec::new();
+        for reply in &self.replies {
+            let mut own = lacking(reply, self.observed);
+            if !own.is_empty()
+                && let Some(repeating) = self.repeating_run()?
+            {
+                let state = self.check.shape.state_of(&repeating);
+                let kept = ties_of(self.shape, reply, self.observed);
+                for repeat in replies_to(&repeating, self.message) {
+                    let usual = lacking(&repeat, &state);
+                    // A repeat that stores a further row is tied to that one.
+                    let common = &kept & &ties_of(self.shape, &repeat, &state);
+                    own.retain(|tie| {
+                        (comparison.is_end_to_end(tie.slot.output) || !usual.contains(tie))
+                            && !common
+                                .iter()
+                                .any(|it| (&it.field, &it.slot) == (&tie.field, &tie.slot))
+                    });
+                }
             }
+            missing.extend(own);
         }
         Ok(missing.first().map(|Tie { field: (column, _), slot, row }| WrongReply {
             message: self.message,
             column: Some(column.clone()),
             text: format!(
-                "has a {column} that does not match {} in {} for {}",
+                "has another {column} than the {} in {} for {}",
                 wording::column(&slot.column),
                 comparison.outputs()[slot.output].name,
                 wording::row(row)

@@ -13,7 +13,7 @@ use crate::guesses::NameGuess;
 use crate::plan::ReferenceVariation;
 use aftermath_core::application::Row;
 use aftermath_core::application::cells::{PAGE, STATUS};
-use aftermath_core::application::masks::{ANY, Mask, Masked};
+use aftermath_core::application::masks::{ANY, Mask};
 use aftermath_judge::history::shorten;
 use std::collections::BTreeSet;
 
@@ -22,7 +22,6 @@ impl MessageReplies<'_> {
         let mut wrong = Vec::from_iter(self.repeated_first_reply()?);
         for reply in &self.replies {
             let mut columns = self.shape.differing_columns(reply, &self.usual);
-            columns.retain(|column| !self.has_number_of_its_row(reply, column));
             if self.check.comparison.with_unknown_form.contains(&self.message) {
                 columns.retain(|column| {
                     column != STATUS
@@ -76,32 +75,11 @@ impl MessageReplies<'_> {
         }))
     }
 
-    /// Whether a cell differs only in numbers that the same rows have in both runs. Such numbers have
-    /// turned out to be generated, as a rowid with a gap does.
-    fn has_number_of_its_row(&self, reply: &Row, column: &str) -> bool {
-        let Some([own, usual]) = self.without_numbers(reply, column) else { return false };
-        let is_of_one_row = |(own, usual): (&String, &String)| {
-            self.expected.values.iter().any(|(slot, values)| {
-                let mut rows = values.iter().filter(|(value, _)| value == usual);
-                rows.any(|(_, row)| {
-                    self.observed.values_in(slot).contains(&(own.clone(), row.clone()))
-                })
-            })
-        };
-        !own.values.is_empty()
-            && own.values != usual.values
-            && own
-                .values
-                .iter()
-                .zip(&usual.values)
-                .all(|pair| pair.0 == pair.1 || is_of_one_row(pair))
-    }
-
-    /// A cell of a reply and of the usual one, if they differ only in numbers.
-    fn without_numbers(&self, reply: &Row, column: &str) -> Option<[Masked; 2]> {
-        let mask = Mask::Numbers { kept: BTreeSet::new() };
-        let cells = [mask.apply(reply.get(column)?), mask.apply(self.usual.get(column)?)];
-        (cells[0].text == cells[1].text).then_some(cells)
+    /// Whether a cell of a reply differs from the usual one only in numbers, or is part of a list.
+    fn has_other_numbers(&self, reply: &Row, column: &str) -> bool {
+        let masked =
+            |it: &Row| Some(Mask::Numbers { kept: BTreeSet::new() }.apply(it.get(column)?).text);
+        !reply.contains_key(column) || masked(reply) == masked(&self.usual)
     }
 
     fn describe(&self, reply: &Row, column: String, repeats: &[Row]) -> WrongReply {
@@ -132,9 +110,7 @@ impl MessageReplies<'_> {
             _ => false,
         };
         let may_be_serial = || {
-            let only_numbers_differ =
-                !reply.contains_key(column) || self.without_numbers(reply, column).is_some();
-            only_numbers_differ
+            self.has_other_numbers(reply, column)
                 && comparison.run.application.overlaps.is_empty()
                 && self.changed_in(&ReferenceVariation::Reversed).contains(column)
         };
