@@ -5,12 +5,13 @@ use crate::expect::expectation::ExpectedOutputs;
 use crate::rows::wording;
 use aftermath_core::application::{OutputLog, RefusedKey};
 use aftermath_core::cluster::ClusterSpec;
-use aftermath_core::points::Point;
+use aftermath_core::points::{Action, FileChange, Point};
 use aftermath_core::workload::{LongOutage, Recorded};
 use aftermath_judge::history::ended;
 use aftermath_judge::status::{AfterHealing, Evidence};
 use aftermath_record::words::{list, time};
 use aftermath_systems::protocol::Nanos;
+use std::collections::BTreeSet;
 
 /// The work that the servers hold at the end of a run, as phrases that begin with a count.
 pub fn held_work(run: &Recorded, expectation: &ExpectedOutputs) -> Vec<(u64, String)> {
@@ -33,8 +34,25 @@ pub fn works_in_background(spec: &ClusterSpec, plain: &Recorded) -> bool {
         let begun = plain.history.partition_point(|attempt| attempt.invoked_ns <= at_ns);
         plain.history[..begun].last().is_some_and(|attempt| at_ns <= attempt.completed_ns)
     };
+    // SQLite moves its log into the database when the last connection closes, often after the reply.
+    let logs = plain.points.list.iter().filter_map(|point| match &point.action {
+        Action::File(_, path) => path.strip_suffix("-wal"),
+        _ => None,
+    });
+    let databases = BTreeSet::from_iter(logs);
+    let is_checkpoint = |point: &Point| match &point.action {
+        Action::File(FileChange::Sync, _) => true,
+        Action::File(FileChange::Write, path) if path.ends_with("-wal") => false,
+        Action::File(_, path) => {
+            databases.contains(path.trim_end_matches("-wal").trim_end_matches("-shm"))
+        }
+        _ => false,
+    };
     let is_work = |point: &Point| {
-        point.action.has_effect() && !point.is_disconnect() && spec.server_at(&point.node).is_none()
+        point.action.has_effect()
+            && !is_checkpoint(point)
+            && !point.is_disconnect()
+            && spec.server_at(&point.node).is_none()
     };
     !spec.deterministic
         || plain.points.list.iter().any(|it| !is_in_request(it.at_ns) && is_work(it))
