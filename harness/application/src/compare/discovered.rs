@@ -24,6 +24,9 @@ use aftermath_core::application::{Output, OutputLog, Row, Source, View};
 use aftermath_record::words::plural;
 use std::collections::BTreeSet;
 
+/// A longer cell, such as the hash of a password, does not help to tell which row is meant.
+const NAMING_CELL_MAX: usize = 40;
+
 /// One discovered output of a run.
 pub struct DiscoveredOutput<'a> {
     pub comparison: &'a RunComparison<'a>,
@@ -51,9 +54,14 @@ impl DiscoveredOutput<'_> {
             ));
         }
         if let Some(row) = found.duplicates.first() {
+            let dropping = if NameGuess::LogFile.doubts_place(self.output()) {
+                format!(", or for a mere log `{name} = false`")
+            } else {
+                String::new()
+            };
             let count = plural(found.duplicates.len() as u64, "duplicated row");
             *doubt = Some(format!(
-                "has {count} ({}), and no guarantee says whether it may; {}",
+                "has {count} ({}), and no guarantee says whether it may; {}{dropping}",
                 wording::row(row),
                 self.ask_for_guarantee()
             ));
@@ -207,7 +215,10 @@ fn pair_changed_rows(found: &mut RowDifferences) {
         };
         let expected = found.lost.remove(place);
         let mut key = expected.clone();
-        key.retain(|column, text| observed.get(column) == Some(text));
+        key.retain(|column, text| {
+            observed.get(column) == Some(text) && text.len() <= NAMING_CELL_MAX
+        });
+        let key = if key.is_empty() { expected.clone() } else { key };
         found.wrong.push(WrongRow { key, observed, expected });
     }
 }

@@ -128,7 +128,7 @@ fn adjusted(application: &Application, output: Output) -> Option<Output> {
 
 /// Says where the keys of some advice belong, if they are for an output that the scenario lacks.
 pub fn placed(output: &Output, advice: String) -> String {
-    if output.is_discovered && advice.contains("write ") && !advice.contains("[discovered") {
+    if output.is_discovered && advice.contains("write ") && !advice.contains(" in [") {
         format!("{advice} (below [discovered.{}])", output.name)
     } else {
         advice
@@ -160,6 +160,8 @@ pub fn definition(output: &Output) -> Vec<String> {
     }
     lines.push(if matches!(output.source, Source::Mails(_)) {
         format!("{}  # SMTP cannot drop a repeated mail", line("guarantee", "at-least-once"))
+    } else if matches!(output.source, Source::Files(_)) {
+        format!("{}  # a retry may leave a further file", line("guarantee", "at-least-once"))
     } else {
         format!("{}  # or \"at-least-once\"", line("guarantee", "exactly-once"))
     });

@@ -176,6 +176,23 @@ fn add_row_files(application: &Application, run: &mut Recorded, plain: &Recorded
         run.logs.push((format!("{}.jsonl", output.name), json_lines(&own.rows)));
         run.logs.push((format!("{}.reference.jsonl", output.name), json_lines(&normal.rows)));
     }
+    if !plain.application.replies.is_empty() {
+        let [own, normal] = [&*run, plain].map(|run| json_lines(&replies(application, run)));
+        run.logs.push(("inputs.replies.jsonl".to_string(), own));
+        run.logs.push(("inputs.replies.reference.jsonl".to_string(), normal));
+    }
+}
+
+/// The replies of a run, each with the id of its message.
+fn replies(application: &Application, run: &Recorded) -> Vec<Row> {
+    let mut rows = Vec::new();
+    for (message, replies) in &run.application.replies {
+        let id = ("#input".to_string(), application.messages[*message].id.clone());
+        rows.extend(
+            replies.iter().map(|reply| reply.clone().into_iter().chain([id.clone()]).collect()),
+        );
+    }
+    rows
 }
 
 fn json_lines(rows: &[Row]) -> Vec<u8> {

@@ -9,21 +9,26 @@ use aftermath_core::application::{Message, Output, Source};
 
 /// Adds the present headers of an output to a request for its rows. They change with each login, and
 /// a reader that has been restarted knows none.
-pub fn with_headers(progress: &Progress, number: usize, request: Request) -> Request {
+pub fn with_headers(progress: &Progress, output: usize, request: Request) -> Request {
+    match completed(progress, output) {
+        Some(Ok(Message { headers, .. })) => {
+            Request::WithHeaders { output, headers, request: Box::new(request) }
+        }
+        // The read is then refused, and that error is reported.
+        Some(Err(_)) | None => request,
+    }
+}
+
+/// The request for an output with all its headers, or the value that one of them lacks.
+pub fn completed(progress: &Progress, number: usize) -> Option<Result<Message, String>> {
     let output = &progress.application.outputs[number];
     let (Some(access), Source::Http { path, .. }) = (&output.access, &output.source) else {
-        return request;
+        return None;
     };
     let sessions = progress.sessions.lock();
     let login = login_of(output).and_then(|login| sessions.logins.get(&login));
-    let get = Message { path: path.clone(), ..access.request.clone() };
-    match (Known { login, replies: Vec::new() }).complete(&get) {
-        Ok(Message { headers, .. }) => {
-            Request::WithHeaders { output: number, headers, request: Box::new(request) }
-        }
-        // The read is then refused, and that error is reported.
-        Err(_) => request,
-    }
+    let request = Message { path: path.clone(), ..access.request.clone() };
+    Some(Known { login, replies: Vec::new() }.complete(&request))
 }
 
 /// Logs in again if an output was refused with this error, since its session may have ended. Returns

@@ -187,6 +187,9 @@ fn read(progress: &Progress, output: usize) -> Result<()> {
     {
         reading = ask_for_rows()?;
     }
+    if let Some(Err(why)) = access::completed(progress, output).filter(|_| reading.is_err()) {
+        reading = Err(format!("its `headers` cannot be filled in, because {why}"));
+    }
     if let (Err(why), true) = (&reading, progress.plan.is_reference) {
         return Err(unreadable(progress, output, why));
     }
