@@ -64,7 +64,7 @@ fn row_of(names: &[String], record: Record) -> Row {
 /// The hidden rows of a large output.
 pub struct Seed {
     names: Vec<String>,
-    /// Each with its hash, and sorted.
+    /// Each with its hash, by which they are sorted.
     records: Vec<(u64, Record)>,
 }
 
@@ -85,7 +85,7 @@ impl Seed {
             shown.extend(records.extract_if(.., is_shown).map(|record| row_of(&names, record)));
         }
         let mut records = Vec::from_iter(records.into_iter().map(|it| (hash_of(&it), it)));
-        records.sort_unstable();
+        records.sort_unstable_by_key(|(hash, _)| *hash);
         Some((Seed { names, records }, shown))
     }
 
@@ -102,12 +102,12 @@ impl Seed {
         let Table { columns, records } = table;
         let mut present =
             Vec::from_iter(records.iter().zip(0..).map(|(it, place)| (hash_of(it), it, place)));
-        present.sort_unstable();
+        present.sort_unstable_by_key(|(hash, _, place): &(u64, _, usize)| (*hash, *place));
         let mut is_hidden = vec![false; records.len()];
         let mut removed = Vec::new();
         let mut rest = present.into_iter().peekable();
         for (hash, record) in &self.records {
-            while rest.next_if(|other| (other.0, other.1) < (*hash, record)).is_some() {}
+            while rest.next_if(|other| other.0 < *hash).is_some() {}
             match rest.next_if(|other| (other.0, other.1) == (*hash, record)) {
                 Some((.., place)) => is_hidden[place] = true,
                 None => removed.push(row_of(&self.names, record.clone())),
