@@ -13,7 +13,7 @@
 use crate::rows::wording;
 use aftermath_core::application::cells::is_beside;
 use aftermath_core::application::lists::{INHERITED, elements, is_within};
-use aftermath_core::application::masks::{ANY, Mask};
+use aftermath_core::application::masks::{ANY, Mask, is_base64};
 use aftermath_core::application::{Compare, Output, Row, View, counted, sum};
 use aftermath_core::claims::Claims;
 use std::collections::BTreeSet;
@@ -204,6 +204,13 @@ fn largest_consistent_set(tables: &[Vec<Row>], shown: &ColumnNames) -> Result<Co
 fn least_mask(tables: &[Vec<Row>], kept: &ColumnNames, column: &str) -> Option<Mask> {
     let fits =
         |mask: &Mask| agree_with(tables, kept, |row| Some(mask.apply(row.get(column)?).text));
+    // Two runs may have had no `+` or `/` in a token by chance, and a third one may.
+    let is_token =
+        |cell: &String| is_base64(cell) && Mask::Ids.apply(cell).text.trim_end_matches('=') == ANY;
+    let mut cells = tables.iter().flatten().filter_map(|row| row.get(column));
+    if cells.all(is_token) && fits(&Mask::Token) {
+        return Some(Mask::Token);
+    }
     if fits(&Mask::Ids) {
         return Some(Mask::Ids);
     }

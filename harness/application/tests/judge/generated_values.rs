@@ -184,6 +184,15 @@ fn the_name_of_a_dangling_id_decides_only_between_broken_and_inconclusive() {
 }
 
 #[test]
+fn a_token_may_have_signs_of_base64_that_no_reference_run_has() {
+    let tokens: Rows =
+        |world| with(world, "token", |place, _| format!("wU7sOce3YbIPUvut{}x{place}", world.seed));
+    let model = Model::new("", tokens);
+    assert_held(&model.judge_changed(&ALL, set(0, "token", Some("67k5zsqO0VL+WCCJ/Kuv"))));
+    assert_broken(&model.judge_changed(&ALL, set(0, "token", Some("failed"))), [0, 0, 1, 0]);
+}
+
+#[test]
 fn two_rows_must_not_share_an_id() {
     let record = Model::new("", orders).judge_changed(&ALL, set(0, "id", Some(&uuid(6, 1))));
     assert_broken(&record, [0, 0, 2, 0]);

@@ -6,6 +6,7 @@
 //! | `/orders/0f8fad5b-d9cb-469f-a165-70867728950e/ship` | `Ids` | `/orders/*/ship` | the UUID |
 //! | `INV-2027-0042` | `Numbers`, keeping the first | `INV-2027-*` | `42` |
 //! | `nuts, egg` | `Order` | `egg nuts` | none |
+//! | `67k5zsqO0VLWCC+uvS/H==` | `Token` | `*` | that token |
 //! | `x7Kp2` | `Whole` | `*` | `x7Kp2` |
 //! | `pending`, or an empty text | any | itself | none |
 
@@ -47,6 +48,9 @@ const JULIAN_DAY_OF_1970: f64 = 2_440_587.5;
 /// The days from 1 March of the year 0.
 const DAYS_UNTIL_1970: i64 = 719_468;
 
+/// The shortest cell that is taken for a token in base64.
+const TOKEN_LENGTH_MIN: usize = 16;
+
 /// The most letters of a unit after a number, as in `12ms`.
 const UNIT_LENGTH_MAX: usize = 2;
 
@@ -55,6 +59,8 @@ const UNIT_LENGTH_MAX: usize = 2;
 pub enum Mask {
     /// The times and the ids that can be recognised by their form.
     Ids,
+    /// The same, or the whole cell if that is random text in base64.
+    Token,
     /// Those, and all numbers except the ones at these places, counted from 0.
     Numbers { kept: BTreeSet<usize> },
     /// The times and the ids, and the order of the words.
@@ -82,7 +88,11 @@ enum Part {
 impl Mask {
     pub fn apply(&self, cell: &str) -> Masked {
         match self {
-            Mask::Ids => mask_parts(cell, None),
+            Mask::Token if is_base64(cell) => {
+                let values = vec![cell.trim_end_matches('=').to_string()];
+                Masked { text: ANY.to_string(), values, times: Vec::new() }
+            }
+            Mask::Ids | Mask::Token => mask_parts(cell, None),
             Mask::Numbers { kept } => mask_parts(cell, Some(kept)),
             Mask::Order => with_sorted_words(mask_parts(cell, None)),
             Mask::Whole if PLACEHOLDERS.contains(&cell.to_lowercase().as_str()) => {
@@ -93,6 +103,14 @@ impl Mask {
             }
         }
     }
+}
+
+/// Whether a cell could be a random token in base64.
+pub fn is_base64(cell: &str) -> bool {
+    cell.len() >= TOKEN_LENGTH_MIN
+        && cell.chars().all(|it| it.is_ascii_alphanumeric() || "+/=-_".contains(it))
+        && cell.contains(char::is_uppercase)
+        && cell.contains(char::is_lowercase)
 }
 
 /// The places of the hidden values mean nothing in a text without an order, so they are dropped.
