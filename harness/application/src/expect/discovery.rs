@@ -112,7 +112,10 @@ fn adjusted(application: &Application, output: Output) -> Option<Output> {
     let entry = application.adjustments.get(&output.name).cloned();
     let Adjustment { key, ignore, claims, is_end_to_end, is_ordered, is_independent } =
         entry.unwrap_or(Some(Adjustment::default()))?;
+    let dropped = application.adjustments.iter().filter(|(_, entry)| entry.is_none());
     Some(Output {
+        // A table without data has no work either.
+        not_pending: dropped.map(|(name, _)| name.clone()).collect(),
         compare: if key.is_empty() { Compare::Multiset } else { Compare::Key },
         key,
         ignore,

@@ -104,6 +104,16 @@ fn stuck(spec: &ClusterSpec, run: &Recorded, held: Vec<String>, quiet_ns: Nanos)
         Some((_, role)) => format!("[servers.{}]", role.name),
         None => "the output that reads this file".to_string(),
     };
+    let is_discovered =
+        spec.application.iter().flat_map(|it| &it.outputs).any(|it| it.is_discovered);
+    let remedy = if is_discovered && !spec.nodes().any(|(node, _)| is_at(&node)) {
+        "write `TABLE = false` in [discovered] if it is no work at all".to_string()
+    } else {
+        format!(
+            "write `not_pending = [\"*\"]` in {place} to count it as lost; if it is no work at all, list \
+             only its name there"
+        )
+    };
     let has_faults = run.faults.iter().any(|fault| fault.at.is_some());
     let judgement = if has_faults { "; this is probably a bug, but" } else { ", but" };
     let longer = if quiet_ns < LongOutage::AMPLE_NS {
@@ -113,8 +123,7 @@ fn stuck(spec: &ClusterSpec, run: &Recorded, held: Vec<String>, quiet_ns: Nanos)
     };
     format!(
         "work is stuck: the servers still held {}, and nothing had moved for {}{judgement} a longer \
-         timeout may yet free it; {longer}write `not_pending = [\"*\"]` in {place} to count it as lost; if it \
-         is no work at all, list only its name there",
+         timeout may yet free it; {longer}{remedy}",
         list(held),
         time(quiet_ns as f64)
     )
