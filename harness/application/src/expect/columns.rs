@@ -204,18 +204,12 @@ fn largest_consistent_set(tables: &[Vec<Row>], shown: &ColumnNames) -> Result<Co
 fn least_mask(tables: &[Vec<Row>], kept: &ColumnNames, column: &str) -> Option<Mask> {
     let fits =
         |mask: &Mask| agree_with(tables, kept, |row| Some(mask.apply(row.get(column)?).text));
-    // Two runs may have had no `+` or `/` in a token by chance, and a third one may.
-    let is_token =
-        |cell: &String| is_base64(cell) && Mask::Ids.apply(cell).text.trim_end_matches('=') == ANY;
-    let mut cells = tables.iter().flatten().filter_map(|row| row.get(column));
-    if cells.all(is_token) && fits(&Mask::Token) {
-        return Some(Mask::Token);
-    }
-    if fits(&Mask::Ids) {
-        return Some(Mask::Ids);
-    }
-    if fits(&Mask::Order) {
-        return Some(Mask::Order);
+    if let Some(mask) = [Mask::Ids, Mask::Order].into_iter().find(fits) {
+        // A random token has a `+` or a `/` only by chance, and these masks would cut it there.
+        let is_token =
+            |cell: &String| is_base64(cell) && mask.apply(cell).text.trim_end_matches('=') == ANY;
+        let are_tokens = tables.iter().flatten().filter_map(|row| row.get(column)).all(is_token);
+        return Some(if are_tokens { Mask::Token } else { mask });
     }
     // A sequence never gives 0, which therefore stands for no value. A duration may well be 0.
     let is_sequence = tables.iter().all(|table| {
