@@ -156,8 +156,10 @@ impl<'a> Project<'a> {
 
 fn list_files(root: &Path) -> BTreeMap<OsString, Vec<PathBuf>> {
     let walk = WalkDir::new(root).min_depth(1).sort_by_file_name().into_iter();
-    let own =
-        walk.filter_entry(|entry| !entry.file_type().is_dir() || !has_libraries(entry.path()));
+    // The cache may lie in the project, as it does in CI, and its images have copies of the same files.
+    let images = store::shelf().and_then(|shelf| shelf.canonicalize()).ok();
+    let is_foreign = |folder: &Path| has_libraries(folder) || Some(folder) == images.as_deref();
+    let own = walk.filter_entry(|entry| !entry.file_type().is_dir() || !is_foreign(entry.path()));
     let mut files: BTreeMap<OsString, Vec<PathBuf>> = BTreeMap::new();
     for entry in own.flatten().filter(|it| it.file_type().is_file()).take(LISTED_FILES_MAX) {
         files.entry(entry.file_name().into()).or_default().push(entry.into_path());
