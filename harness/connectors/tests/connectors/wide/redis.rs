@@ -3,7 +3,7 @@
 use super::Running;
 use crate::support::{assert_has, message, phrases, shown};
 use aftermath_connectors::SendError;
-use aftermath_core::application::{Channel, Destination, Source};
+use aftermath_core::application::{Channel, Destination, Source, Store};
 use aftermath_core::servers::Protocol;
 
 fn check(name: &str) {
@@ -121,7 +121,13 @@ fn check_holdings(running: &Running) {
 /// Lists the keys that `check_holdings` has left, and one of each other type.
 fn check_stores(running: &Running) {
     running.set_up("SADD tags a\nZADD scores 1 a").unwrap();
-    let stores = running.connect(|_| {}).stores().unwrap();
+    let mut connector = running.connect(|_| {});
+    let mut stores = connector.stores().unwrap();
+    let is_elsewhere =
+        |store: &mut Store| matches!(&store.source, Source::Keys(it) if it.starts_with("SELECT "));
+    let elsewhere = Vec::from_iter(stores.extract_if(.., is_elsewhere));
+    let [other] = &elsewhere[..] else { panic!("one key is in another database: {elsewhere:?}") };
+    assert_eq!(connector.read(&other.source).unwrap()[0]["key"], "results");
     let mut names: Vec<&str> = stores.iter().map(|store| store.name.as_str()).collect();
     names.sort_unstable();
     assert_eq!(names, ["counter", "job:*", "jobs", "log", "orders", "results", "scores", "tags"]);
