@@ -48,7 +48,7 @@ fn an_output_that_has_only_some_orders_is_blind() {
 
 #[test]
 #[ignore = "gate"]
-fn a_filter_holds_with_its_position_and_once_its_log_is_dropped() {
+fn a_filter_holds_once_its_position_and_its_log_are_dropped() {
     let project = shop_with("[outputs.orders]\nsqlite = 'shop.db'\nsql = 'select * from orders'");
     let filter = "def store(order, amount):
     database = sqlite3.connect('shop.db', isolation_level=None)
@@ -60,8 +60,12 @@ fn a_filter_holds_with_its_position_and_once_its_log_is_dropped() {
     project.edit("shop.py", "def store(order: str, amount: int) -> None:", filter);
     sweep(&project, "correct", 3);
     let reason = &project.records()[0].reasons[0];
-    assert!(reason.contains("`shop_log = false`") && !reason.contains("offsets"), "{reason}");
-    project.edit("shop.toml", "\nabout =", "\ndiscovered.shop_log = false\nabout =");
+    assert!(reason.contains("`shop_log = false` and `offsets = false`"), "{reason}");
+    project.edit(
+        "shop.toml",
+        "\nabout =",
+        "\ndiscovered = { shop_log = false, offsets = false }\nabout =",
+    );
     sweep(&project, "correct", 0);
 }
 
