@@ -11,14 +11,12 @@
 //! | `lists` | the elements of a list as rows |
 //! | `table` | the result of a query, and the seeded rows in it that need no comparing |
 //! | `stores` | the places that have data, whether or not an output reads them |
-//! | `readers` | which outputs are read together |
 //! | `run` | the plan of one run, and what it observed |
 
 pub mod cells;
 mod flows;
 pub mod lists;
 pub mod masks;
-pub mod readers;
 mod rows;
 mod run;
 mod stores;

@@ -7,10 +7,8 @@ use super::seeded::SeededOutput;
 use crate::cluster::client::answer::GREETING;
 use aftermath_connectors::{Connector, Skips, for_input, for_output, inventory, to_server};
 use aftermath_core::application::masks::{Mask, Masked};
-use aftermath_core::application::{
-    Application, Output, Reading, Row, Source, View, counted, readers,
-};
-use aftermath_core::cluster::ClusterSpec;
+use aftermath_core::application::{Application, Output, Reading, Row, Source, View, counted};
+use aftermath_core::cluster::{ClusterSpec, readers};
 use aftermath_core::servers::{Holdings, Protocol, Server};
 use serde::Deserialize;
 use serde_json::json;

@@ -1,7 +1,9 @@
 //! A cluster of real processes as a scenario describes it. Commands are scripts for `sh -e`, and
 //! get every value through their environment.
 
-use crate::application::{Application, ApplicationPlan, CLIENT_SCRIPT, Discovered, readers};
+pub mod readers;
+
+use crate::application::{Application, ApplicationPlan, CLIENT_SCRIPT, Discovered};
 use crate::capabilities::Capabilities;
 use crate::computing::Computing;
 use crate::faults::FaultSettings;

@@ -4,8 +4,8 @@
 //! connection. MySQL cannot be told not to wait for a locked table, which would delay all the others.
 //! Discovered files and keys share a reader too, because an application may have many groups of them.
 
-use super::{Output, Source};
-use crate::cluster::ClusterSpec;
+use super::ClusterSpec;
+use crate::application::{Output, Source};
 use crate::servers::Protocol;
 use std::collections::BTreeSet;
 
