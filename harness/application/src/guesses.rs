@@ -76,9 +76,9 @@ impl NameGuess {
     }
 }
 
-/// Whether a link that is to be certain, or else any link, leaves a column out as the id of an attempt.
+/// Whether a link leaves a column out as the id of an attempt. Only one that is to be certain does.
 pub fn is_of_attempt(column: &str, is_certain: bool) -> bool {
-    is_of_tracing(column) || (is_certain && NameGuess::AttemptId.fits(column))
+    is_certain && NameGuess::AttemptId.fits(column)
 }
 
 /// The words of the last part of a column's name, in small letters: "order" and "id" for
@@ -87,10 +87,13 @@ pub fn words_of(column: &str) -> Vec<String> {
     words_in(column.trim_start_matches(INHERITED).rsplit('.').next().unwrap_or_default())
 }
 
-/// Whether a column has exactly one of the names that W3C Trace Context and OpenTelemetry give to the ids
-/// of an attempt. As with the tables of a known library, that is no guess.
-fn is_of_tracing(column: &str) -> bool {
-    matches!(&words_of(column).concat()[..], "traceid" | "spanid" | "traceparent")
+/// Whether two columns, each given with its output, record the same id of W3C Trace Context. Each attempt
+/// has its own, so the rows of one input may differ in it. In a table of traces, that id is data.
+pub fn are_one_trace_id(columns: [(&str, &str); 2]) -> bool {
+    let [name, other_name] = columns.map(|(column, _)| words_of(column).concat());
+    name == other_name
+        && matches!(&name[..], "traceid" | "spanid" | "traceparent")
+        && !columns.iter().any(|(column, output)| names_output(column, output))
 }
 
 /// Whether a column is the id of its own row.

@@ -170,6 +170,18 @@ fn times_and_the_ids_of_traces_and_processes_are_no_links() {
 }
 
 #[test]
+fn a_name_of_tracing_excuses_no_pointer() {
+    let traces: Rows = |world| with_uuid(world, "trace_id");
+    let spans: Rows = |world| with_uuid(world, "span_id");
+    for (owner, pointers, column) in [("one", spans, "span_id"), ("traces", traces, "trace_id")] {
+        let model = Model::of_outputs("", &[(owner, "", traces), ("other", "", pointers)]);
+        assert_held(&model.judge(&ALL));
+        let dangling = model.judge_changed(&ALL, set(1, column, Some(&uuid(9, 9))));
+        assert_inconclusive(&dangling, "ignore = [");
+    }
+}
+
+#[test]
 fn the_name_of_a_dangling_id_decides_only_between_broken_and_inconclusive() {
     let dangling = |rows: Rows, column, keys| {
         let model = Model::of_outputs("", &[("one", "", rows), ("other", keys, rows)]);

@@ -34,7 +34,7 @@ pub use sizes::outgrown_numbers;
 pub use times::{colliding_times, is_steady, moved_times};
 pub use updates::lost_updates;
 
-use crate::guesses::{is_id, is_of_attempt, names_output};
+use crate::guesses::{are_one_trace_id, is_id, is_of_attempt, names_output};
 use crate::rows::state::{OutputState, RowSlot};
 use aftermath_core::application::{Output, Row, Source, counted};
 use std::collections::{BTreeMap, BTreeSet};
@@ -163,7 +163,8 @@ impl LinkEvidence<'_> {
         let is_allowed = if self.is_row_number(slot) || self.is_row_number(owner) {
             is_id(&owner.column) && names_output(&slot.column, &self.outputs[owner.output].name)
         } else {
-            !(self.is_of_attempt(slot) && self.is_of_attempt(owner))
+            let columns = [slot, owner].map(|it| (&*it.column, &*self.outputs[it.output].name));
+            !(are_one_trace_id(columns) || self.is_of_attempt(slot) && self.is_of_attempt(owner))
         };
         is_allowed && self.has_values_of(slot, owner)
     }
