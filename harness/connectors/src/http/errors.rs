@@ -1,5 +1,5 @@
 //! The files in the folder of a stand-in that are about its errors. The fault `error-reply` orders
-//! one through such a file, and the stand-in lists the keys that it has refused in another.
+//! them through such files, and the stand-in lists the keys that it has refused in another.
 
 use aftermath_core::application::RefusedKey;
 use std::fs::{self, File};
@@ -7,6 +7,9 @@ use std::io::{self, ErrorKind, Write};
 use std::path::{Path, PathBuf};
 
 const REFUSED_KEYS: &str = "refused-keys.jsonl";
+
+/// While this file exists, all calls fail without an effect.
+const OUTAGE: &str = "outage";
 
 const BEFORE_EFFECT: &str = "before its effect";
 const AFTER_EFFECT: &str = "after its effect";
@@ -36,6 +39,24 @@ impl OrderedError {
         let text = fs::read_to_string(&self.0).ok()?;
         fs::remove_file(&self.0).ok()?;
         Some(text == AFTER_EFFECT)
+    }
+
+    /// Lets all further calls at the same stand-in fail too, or ends that.
+    ///
+    /// # Errors
+    /// If the folder cannot be written.
+    pub fn set_outage(&self, is_on: bool) -> io::Result<()> {
+        let path = self.0.with_file_name(OUTAGE);
+        match if is_on { fs::write(path, "") } else { fs::remove_file(path) } {
+            // Another fault has ended the outage already.
+            Err(error) if !is_on && error.kind() == ErrorKind::NotFound => Ok(()),
+            result => result,
+        }
+    }
+
+    /// As [`OrderedError::take`], for the stand-in, whose calls also fail during an outage.
+    pub(crate) fn for_next_call(&self) -> Option<bool> {
+        self.take().or_else(|| self.0.with_file_name(OUTAGE).exists().then_some(false))
     }
 }
 

@@ -117,7 +117,7 @@ impl Service for Api {
         let mut connection = BufReader::new(listeners::open(socket, tls)?);
         loop {
             let mut request = self.read_request(&mut connection)?;
-            let reply = match ordered_error.take() {
+            let reply = match ordered_error.for_next_call() {
                 None => self.perform(&mut request.call),
                 Some(true) => self.perform(&mut request.call).map(|_| TIMED_OUT),
                 Some(false) => Ok(UNAVAILABLE),

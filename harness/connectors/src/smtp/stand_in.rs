@@ -63,7 +63,7 @@ impl Service for MailServer {
         loop {
             let line = String::from_utf8_lossy(&session.read_line()?).trim().to_string();
             let (verb, argument) = line.split_once(' ').unwrap_or((&line, ""));
-            if session.ordered_error.take().is_some() {
+            if session.ordered_error.for_next_call().is_some() {
                 session.say(UNAVAILABLE)?;
                 continue;
             }
@@ -99,7 +99,7 @@ impl MailServer {
         let text = session.read_mail()?;
         let sender = session.sender.take().unwrap_or_default();
         let recipients = std::mem::take(&mut session.recipients);
-        let (takes_effect, reply) = match session.ordered_error.take() {
+        let (takes_effect, reply) = match session.ordered_error.for_next_call() {
             None => (true, OK),
             Some(is_after_effect) => (is_after_effect, UNAVAILABLE),
         };

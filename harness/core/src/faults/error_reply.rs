@@ -7,6 +7,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// The stand-in answers the call of the step in `at` with the status 503, and the call has no effect.
+/// With `for`, it answers all further calls like that for this time.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 pub struct ErrorReply {

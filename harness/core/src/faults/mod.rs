@@ -351,7 +351,7 @@ impl Effect {
         )
     }
 
-    /// Whether it makes one request fail, and so has no duration.
+    /// Whether it makes the request of its step fail.
     pub fn fails_request(self) -> bool {
         matches!(
             self,

@@ -10,6 +10,7 @@ use aftermath_core::points::{Action, Point};
 use aftermath_core::sorting::sort_by_key;
 use aftermath_core::workload::{Recorded, WorkloadPlan};
 use aftermath_record::program_steps::{ProgramSteps, StepFault, TimedCrash};
+use aftermath_record::words::time;
 use aftermath_systems::protocol::Nanos;
 
 /// A diagram has the points around at most this many faults, which are the last ones.
@@ -47,7 +48,7 @@ pub fn describe(
             nth: point.nth,
             after: if fails_request { request_of(&point.action) } else { point.action.phrase() },
             before: None,
-            manner: manner(settings.effect(), spec, recorded, *number),
+            manner: manner(plan, spec, recorded, *number),
         });
     }
     sort_by_key(&mut faults, |fault| fault.at_ns);
@@ -69,13 +70,16 @@ fn hit_hosts(plan: &WorkloadPlan, recorded: &Recorded, number: usize) -> String 
 
 /// How the fault with this number was set, if its name does not say all.
 fn manner(
-    effect: Effect,
+    plan: &WorkloadPlan,
     spec: &ClusterSpec,
     recorded: &Recorded,
     number: usize,
 ) -> Option<String> {
-    if let Effect::Cluster(ClusterEffect::ErrorReply { after_effect }) = effect {
-        return Some(format!("{} its effect", if after_effect { "after" } else { "before" }));
+    let fault = &plan.faults[number];
+    if let Effect::Cluster(ClusterEffect::ErrorReply { after_effect }) = fault.settings.effect() {
+        let first = format!("{} its effect", if after_effect { "after" } else { "before" });
+        let further = fault.for_ns.map(|ns| format!(", and to all calls for {}", time(ns as f64)));
+        return Some(first + &further.unwrap_or_default());
     }
     let pair = recorded.application.overlaps.iter().find(|pair| pair.fault == number)?;
     let rival = &spec.application.as_ref()?.messages[pair.rival].id;

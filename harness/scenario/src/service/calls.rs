@@ -18,6 +18,9 @@ pub fn error(fault: &FaultConfig, step: &str, spec: &ClusterSpec) -> Option<Loca
         let help = "name a request that `aftermath sweep` lists";
         return Some(("at.step".to_string(), Problem::new(message).help(help)));
     }
+    if matches!(effect, Effect::Cluster(ClusterEffect::ErrorReply { .. })) {
+        return None;
+    }
     if effect.fails_request() {
         let problem = Problem::new(format!("`{name}` has no duration"));
         return fault.for_ns.map(|_| ("for".to_string(), problem.help("remove `for`")));

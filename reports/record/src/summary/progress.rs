@@ -7,7 +7,7 @@
 use crate::format::program_steps::{PointAction, ProgramSteps};
 use crate::words::step_run::{ERROR_REPLY, LOST_REQUEST};
 
-/// The `manner` of an error reply whose request has had no effect.
+/// The start of the `manner` of an error reply whose request has had no effect.
 const BEFORE_EFFECT: &str = "before its effect";
 
 /// A position in a program. A receipt changes nothing outside the node, and so has none of its own.
@@ -44,8 +44,8 @@ impl Progress {
             positions.push(Position { point: point.text.clone(), message: message.clone() });
         }
         // A request without an effect leaves the state of the position before it.
-        let is_refused =
-            fault.fault == ERROR_REPLY && fault.manner.as_deref() == Some(BEFORE_EFFECT);
+        let is_refused = fault.fault == ERROR_REPLY
+            && fault.manner.as_ref().is_some_and(|manner| manner.starts_with(BEFORE_EFFECT));
         if fault.fault == LOST_REQUEST || is_refused {
             positions.pop();
         }

@@ -17,7 +17,7 @@ use crate::cluster::threads::in_parallel;
 use crate::cluster::validity;
 use crate::error::{Error, Result};
 use crate::os::identity::Identity;
-use aftermath_core::hosts::{HostPlace, LeftOut};
+use aftermath_core::hosts::{HostFault, HostPlace, LeftOut};
 use rustix::process::Signal;
 use std::time::Instant;
 
@@ -133,7 +133,7 @@ impl<'r> Active<'r> {
             [hosts] = names::resolve(run, number, [std::slice::from_ref(name)])?;
             place = names::describe(run, &hosts);
             // Such a fault leaves its node running, so the node's clients count as usual.
-            affected = if is_momentary(family) { Hosts::new() } else { hosts.clone() };
+            affected = if is_momentary(planned) { Hosts::new() } else { hosts.clone() };
         }
         let clients = hosts.split_off(&run.nodes.len());
         // The peer of a step may turn out to be a client.
@@ -256,7 +256,7 @@ impl<'r> Active<'r> {
 
     /// Whether the fault is over once it is complete, whatever its duration.
     pub fn is_momentary(&self) -> bool {
-        is_momentary(self.family)
+        is_momentary(&self.run.plan.faults[self.number])
     }
 
     /// Ends the fault and records its end. Then waits until the nodes that start on an empty disk
@@ -305,8 +305,10 @@ fn can_hit_client(family: Family) -> bool {
     )
 }
 
-fn is_momentary(family: Family) -> bool {
-    matches!(family, Family::Process(ProcessFault::Command) | Family::Call(_))
+fn is_momentary(fault: &HostFault) -> bool {
+    let family = Family::of(fault);
+    family == Family::Process(ProcessFault::Command)
+        || matches!(family, Family::Call(_)) && fault.for_ns.is_none()
 }
 
 /// The error of a step that has failed on a node.

@@ -1,5 +1,6 @@
 //! Faults that make one request of a node fail. They start at a step, where the simulator has already
-//! reset the connection or kept the call back.
+//! reset the connection or kept the call back. Only an `error-reply` can have a duration, for which the
+//! further calls at its stand-in fail too.
 
 use super::names::{self, Hosts};
 use super::target::Target;
@@ -42,9 +43,11 @@ pub fn inject(fault: CallFault, target: &Target) -> Result<()> {
         CallFault::LostReply => report_loss("reply"),
         CallFault::LostRequest => report_loss("request"),
         CallFault::ErrorReply { after_effect } => {
-            let port = Order::PortOfStep(target.fault).give() as u16;
-            let error = OrderedError::at(layout::outside(&peer_name).as_ref(), port);
+            let error = ordered_error(target);
             error.give(after_effect)?;
+            if lasts(target) {
+                error.set_outage(true)?;
+            }
             poll_until(Instant::now() + ARRIVES_WITHIN, || (!error.is_open()).then_some(()));
             if error.take().is_none() {
                 let when = if after_effect { "after" } else { "before" };
@@ -54,4 +57,23 @@ pub fn inject(fault: CallFault, target: &Target) -> Result<()> {
         }
     }
     Ok(())
+}
+
+pub fn heal(target: &Target) -> Result<()> {
+    if lasts(target) {
+        ordered_error(target).set_outage(false)?;
+    }
+    Ok(())
+}
+
+fn lasts(target: &Target) -> bool {
+    target.run.plan.faults[target.fault].for_ns.is_some()
+}
+
+/// The error for the connection of the fault's step.
+fn ordered_error(target: &Target) -> OrderedError {
+    let peer = Order::PeerOfStep(target.fault).give() as usize;
+    let port = Order::PortOfStep(target.fault).give() as u16;
+    let stand_in = names::describe(target.run, &Hosts::from([peer]));
+    OrderedError::at(layout::outside(&stand_in).as_ref(), port)
 }

@@ -108,7 +108,8 @@ impl Family {
             Family::Disk(fault) => disk::heal(fault, target)?,
             Family::Clock(_) => clock::heal(target),
             Family::Delay(fault) => delay::heal(fault, target),
-            Family::Link(_) | Family::Call(_) => {}
+            Family::Call(_) => call::heal(target)?,
+            Family::Link(_) => {}
         }
         Ok(())
     }
