@@ -2,7 +2,7 @@
 
 use crate::capabilities::Feature;
 use crate::faults::FaultSettings;
-use aftermath_units::Nanos;
+use aftermath_units::{Nanos, SECOND};
 use serde::{Deserialize, Serialize};
 use std::ops::Range;
 
@@ -21,6 +21,11 @@ pub struct HostFault {
 }
 
 impl HostFault {
+    /// Whether it outlasts the timeout of a usual request.
+    pub fn is_long(&self) -> bool {
+        self.for_ns.is_some_and(|ns| ns > 10 * SECOND)
+    }
+
     /// The name of its random stream in a cluster, if it has this position in the plan.
     pub fn stream(&self, position: usize) -> String {
         format!("fault {}", self.draws.unwrap_or(position as u64))

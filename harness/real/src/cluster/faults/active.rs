@@ -11,6 +11,7 @@ use super::target::Target;
 use super::{action, disk, link};
 use crate::cluster::client::Handle;
 use crate::cluster::network::switch::Rule;
+use crate::cluster::node::Node;
 use crate::cluster::run::Run;
 use crate::cluster::sandbox::disk_copies;
 use crate::cluster::threads::in_parallel;
@@ -202,6 +203,7 @@ impl<'r> Active<'r> {
         run.sample_peer_bytes();
         self.started = Instant::now();
         self.log_links("starts");
+        self.nodes_that_back_off().iter().for_each(Node::begin_long_fault);
         run.network.add_rules(self.number, std::mem::take(&mut self.rules));
         let mut recorded = run.recorded.lock();
         for (client, slot) in run.clients.iter().enumerate() {
@@ -215,6 +217,12 @@ impl<'r> Active<'r> {
         injected.at = Some(at);
         injected.until = at;
         injected.place = self.place.clone();
+    }
+
+    /// The nodes that are restarted ever later while this fault is on.
+    fn nodes_that_back_off(&self) -> &'r [Node] {
+        let is_long = self.run.plan.faults[self.number].is_long();
+        if is_long && self.run.spec.application.is_some() { &self.run.nodes } else { &[] }
     }
 
     /// Puts the effects into the order of the nodes, whose threads have reported in any order.
@@ -265,6 +273,7 @@ impl<'r> Active<'r> {
         disk_copies::after_fault(&self.run.spec, self.group)?;
         let packets = self.run.network.remove_rules(self.number);
         self.log_links("heals");
+        self.nodes_that_back_off().iter().for_each(Node::end_long_fault);
         for client in self.client_handles() {
             client.release();
         }

@@ -68,6 +68,8 @@ struct State {
     failures: u32,
     /// Whether a node that keeps failing is restarted ever later.
     backs_off: bool,
+    /// The number of long faults that are on anywhere, during which those delays double.
+    long_faults: u32,
     lives: Vec<Arc<Life>>,
     /// Set if a fault needs the tracer.
     trace: Option<Trace>,
@@ -107,6 +109,7 @@ impl State {
         };
         let first_failure = self.lives.iter().nth_back((self.failures as usize).saturating_sub(1));
         match first_failure.and_then(|life| life.until.get()) {
+            Some(since) if self.long_faults > 0 => ended - *since,
             Some(since) if self.backs_off => (ended - *since) / BACKOFF_DIVISOR,
             _ => Duration::ZERO,
         }
@@ -199,6 +202,21 @@ impl Node {
     pub fn back_off_from_now(&self) {
         self.state.lock().failures = 0;
         self.back_off();
+    }
+
+    /// Doubles the delay of each further restart, as Docker and Kubernetes do. A program may fail at every
+    /// start for as long as its database is away.
+    pub fn begin_long_fault(&self) {
+        self.state.lock().long_faults += 1;
+    }
+
+    /// Ends that. The next restart comes after the usual delay, so that backing off adds no downtime.
+    pub fn end_long_fault(&self) {
+        let mut state = self.state.lock();
+        state.long_faults -= 1;
+        state.failures = 0;
+        let usual = Instant::now() + Duration::from_nanos(self.role.restart_ns.unwrap_or(0));
+        state.restart_at = state.restart_at.map(|due| due.min(usual));
     }
 
     /// The time until its supervisor should start it again; `None` if no restart is to come.
