@@ -83,7 +83,15 @@ fn manner(
     }
     let pair = recorded.application.overlaps.iter().find(|pair| pair.fault == number)?;
     let rival = &spec.application.as_ref()?.messages[pair.rival].id;
-    Some(format!("while {} came in", if pair.held == pair.rival { "its copy" } else { rival }))
+    let rival = if pair.held == pair.rival { "its copy" } else { rival };
+    Some(match long_time(fault) {
+        Some(length) => format!("for {length}, while {rival} came in"),
+        None => format!("while {rival} came in"),
+    })
+}
+
+fn long_time(fault: &HostFault) -> Option<String> {
+    fault.for_ns.filter(|_| fault.is_long()).map(|ns| time(ns as f64))
 }
 
 /// The request that fails at a point. A message that answers none stands for itself.

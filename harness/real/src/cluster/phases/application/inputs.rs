@@ -7,7 +7,7 @@
 use super::ask::{SENDER, ask_sender};
 use super::flows::{self, Browser};
 use super::progress::Progress;
-use crate::cluster::builtin::requests::{Delivery, Request};
+use crate::cluster::builtin::requests::{Delivery, Request, TIMEOUT};
 use crate::cluster::threads::sleep_until;
 use crate::error::{Error, Result};
 use aftermath_core::application::{Input, PlannedSend, Row, Sent};
@@ -207,6 +207,7 @@ impl Sender {
         let begun = Instant::now();
         let mut sent = Sent::default();
         loop {
+            let attempted = Instant::now();
             let (why, may_repeat) = match self.attempt(message, false)? {
                 Delivery::Acknowledged => {
                     return Ok(Sent { acknowledged_ns: Some(progress.run.now_ns()), ..sent });
@@ -246,7 +247,11 @@ impl Sender {
                 let tried_for_ns = tried_for.as_nanos() as u64;
                 return Ok(Sent { error: Some(why), tried_for_ns, ..sent });
             }
-            sleep(RETRY.max(begun.elapsed() / RETRY_DIVISOR));
+            let no_resend_before = progress.turns.lock().no_resend_before;
+            match no_resend_before.filter(|end| Instant::now() < *end) {
+                Some(end) if attempted.elapsed() >= TIMEOUT => sleep_until(end),
+                _ => sleep(RETRY.max(begun.elapsed() / RETRY_DIVISOR)),
+            }
         }
     }
 

@@ -10,6 +10,10 @@
 //! The hold ends by time and never by the rival's answer, because a correct program makes the rival
 //! wait. Only these two overlap, so there are just two serial orders to compare with.
 //!
+//! During a long hold, a rival that is refused tries again, and so gets a lock as soon as that has expired.
+//! A held request that times out is not sent again meanwhile: its copy would do its work, and hide that
+//! the first one comes too late.
+//!
 //! A rival in a flow needs the requests before it. Those that have not been sent yet are its *lead*:
 //! they come first, also during the hold, and each adds one serial order.
 
@@ -17,7 +21,7 @@ use super::ask::{SENDER, ask_program};
 use super::flows;
 use super::inputs::Sender;
 use super::progress::Progress;
-use crate::cluster::builtin::requests::{Delivery, Request};
+use crate::cluster::builtin::requests::{Delivery, Request, TIMEOUT};
 use crate::cluster::threads::sleep_until;
 use crate::error::{Error, Result};
 use aftermath_core::application::{Destination, Overlapped, Sent};
@@ -31,6 +35,12 @@ const POLL: Duration = Duration::from_millis(20);
 /// first has either finished or is waiting for the application.
 const SCRIPT_HEAD_START: Duration = Duration::from_millis(5);
 
+/// The pause before a refused rival is sent again during the hold. It doubles each time.
+const FIRST_PAUSE: Duration = Duration::from_secs(2);
+
+/// Its last attempt comes this long before the hold ends, and that of the held request this long after.
+const MARGIN: Duration = Duration::from_secs(1);
+
 const TOO_LATE: &str = "a request was answered before the other flow had come to the same request, \
     so those two did not overlap at this step";
 
@@ -40,6 +50,7 @@ pub fn start(progress: &'static Progress, fault: usize) -> Result<()> {
     let hold_end =
         Instant::now() + Duration::from_nanos(run.plan.faults[fault].for_ns.unwrap_or(0));
     let Some(pair) = claim(progress, fault) else { return Ok(()) };
+    progress.turns.lock().no_resend_before = Some(hold_end + MARGIN);
     ask_program::<()>(run, &run.clients[SENDER].spare, Request::UseOtherNodes)?
         .map_err(Error::Harness)?;
     thread::spawn(move || {
@@ -112,13 +123,13 @@ fn send_both(progress: &'static Progress, pair: Overlapped, hold_end: Instant) -
         run.recorded.lock().application.sent[*earlier].add(sent);
     }
     note_if_too_late(progress, &pair);
-    let first_attempt = attempt(progress, &sender, pair.rival)?;
-    let was_delivered = first_attempt.attempts() > 0;
+    let during_hold = insist(progress, &sender, pair.rival, hold_end)?;
+    let was_delivered = during_hold.attempts() > 0;
     sleep_until(hold_end);
     while progress.turns.lock().is_in_flight {
         sleep(POLL);
     }
-    run.recorded.lock().application.sent[pair.rival].add(first_attempt);
+    run.recorded.lock().application.sent[pair.rival].add(during_hold);
 
     let has_lost = |message: usize| {
         let sent = &run.recorded.lock().application.sent[message];
@@ -156,6 +167,25 @@ fn send_both(progress: &'static Progress, pair: Overlapped, hold_end: Instant) -
     let overlaps = &mut run.recorded.lock().application.overlaps;
     overlaps.last_mut().expect("it was claimed").is_put_off = true;
     Ok(())
+}
+
+/// Sends the rival, and again for as long as the hold lasts and the application refuses it. One that has
+/// timed out is probably waiting for a lock, and further copies would only wait behind it.
+fn insist(progress: &Progress, sender: &Sender, rival: usize, hold_end: Instant) -> Result<Sent> {
+    let mut all = Sent::default();
+    let mut pause = FIRST_PAUSE;
+    loop {
+        let begun = Instant::now();
+        let sent = attempt(progress, sender, rival)?;
+        let is_refused = sent.error.is_some() && (sent.is_conflict || !sent.is_rejected);
+        all.add(sent);
+        let left = hold_end.saturating_duration_since(Instant::now() + MARGIN);
+        if !is_refused || begun.elapsed() >= TIMEOUT || !sender.may_resend(rival) || left < MARGIN {
+            return Ok(all);
+        }
+        sleep(pause.min(left));
+        pause *= 2;
+    }
 }
 
 /// A request that has only just arrived is not held up. It may then finish while the other flow is

@@ -52,6 +52,8 @@ pub struct Turns {
     pub is_in_flight: bool,
     /// Whether two messages overlap, for which all others wait.
     pub is_overlapping: bool,
+    /// A request that times out before this instant is held up by an overlap, and is not sent again yet.
+    pub no_resend_before: Option<Instant>,
     /// When the last overlap ended, until the next message has taken that into account.
     pub overlap_end: Option<Instant>,
 }
