@@ -104,8 +104,17 @@ pub fn mebibytes(text: &str) -> Result<u64, String> {
 }
 
 /// The faults that only the sweep of a cluster or an application can inject.
-pub const FAULTS_OF_CLUSTERS: [&str; 5] =
-    ["lost-reply", "lost-request", "error-reply", "overlap", "process-stop"];
+pub const FAULTS_OF_CLUSTERS: [&str; 9] = [
+    "lost-reply",
+    "lost-request",
+    "error-reply",
+    "overlap",
+    "process-stop",
+    "outage",
+    "slow-call",
+    "long-crash",
+    "restart-error",
+];
 
 /// The names of the faults that a sweep of strategies, of a service or of a cluster can inject.
 pub fn swept_faults() -> impl TypedValueParser<Value = &'static str> {

@@ -81,6 +81,17 @@ fn manner(
         let further = fault.for_ns.map(|ns| format!(", and to all calls for {}", time(ns as f64)));
         return Some(first + &further.unwrap_or_default());
     }
+    // A sweep makes the outage of a server from a lost request and a stop.
+    let next = plan.faults.get(number + 1).filter(|next| next.at == HostAt::After(0));
+    let stop = next.filter(|next| matches!(next.settings.effect(), Effect::Terminate { .. }));
+    if let Some(length) =
+        stop.and_then(long_time).filter(|_| fault.settings.effect().fails_request())
+    {
+        return Some(format!("and {} was down for {length}", recorded.faults[number + 1].place));
+    }
+    if matches!(fault.settings.effect(), Effect::Crash { .. }) {
+        return long_time(fault).map(|length| format!("and stayed down for {length}"));
+    }
     let pair = recorded.application.overlaps.iter().find(|pair| pair.fault == number)?;
     let rival = &spec.application.as_ref()?.messages[pair.rival].id;
     let rival = if pair.held == pair.rival { "its copy" } else { rival };

@@ -23,7 +23,7 @@ use super::symptom::Symptom;
 use crate::format::history::kind;
 use crate::format::program_steps::CallSource;
 use crate::format::record::Status;
-use crate::words::step_run::{Effect, OVERLAP, open_reason};
+use crate::words::step_run::{Effect, OVERLAP, SLOW_CALL, open_reason};
 use aftermath_units::sorting::sort_by_key;
 use std::cmp::Reverse;
 
@@ -309,7 +309,7 @@ fn has_harm_of(part: &Seen, whole: &Seen) -> bool {
 /// Whether a fault lets other work overtake the node. It then shows a race, which is another bug
 /// than a faulty recovery, even if it has the same effect at the same step.
 fn shows_race(fault: &str) -> bool {
-    [OVERLAP, "pause"].contains(&fault)
+    [OVERLAP, SLOW_CALL, "pause"].contains(&fault)
 }
 
 /// Of the runs that harm the most outputs, the one at which a window begins. If several could, it is

@@ -11,12 +11,14 @@ use crate::format::program_steps::KnownAs;
 use crate::format::record::{Record, Status};
 use crate::summary::progress::Progress;
 use crate::summary::symptom::Symptom;
-use crate::words::step_run::{ERROR_REPLY, Effect, Ending, LOST_REPLY, LOST_REQUEST, OVERLAP};
+use crate::words::step_run::{
+    ERROR_REPLY, Effect, Ending, LOST_REPLY, LOST_REQUEST, OVERLAP, SLOW_CALL,
+};
 use aftermath_units::sorting::sort_by_key;
 use std::collections::BTreeSet;
 
 /// The usual faults of a sweep, in the order of their columns. Any other follows them.
-const COLUMN_ORDER: [&str; 9] = [
+const COLUMN_ORDER: [&str; 13] = [
     "process-crash",
     LOST_REPLY,
     "power-loss",
@@ -26,6 +28,10 @@ const COLUMN_ORDER: [&str; 9] = [
     "process-stop",
     "pause",
     "machine-loss",
+    "outage",
+    SLOW_CALL,
+    "long-crash",
+    "restart-error",
 ];
 
 /// How a sweep has ended, from the best to the worst.

@@ -20,6 +20,11 @@ pub const LOST_REQUEST: &str = "lost-request";
 pub const ERROR_REPLY: &str = "error-reply";
 /// The name of the fault that holds one request up while another goes through.
 pub const OVERLAP: &str = "overlap";
+/// The name that a sweep gives to an [`OVERLAP`] of minutes.
+pub const SLOW_CALL: &str = "slow-call";
+
+/// The `manner` of a server's restart that comes when its clients have nothing to do.
+pub const WHILE_IDLE: &str = "while idle";
 
 /// The start of a reason that says what a power loss has done to a file.
 pub const POSSIBLE_CAUSE: &str = "a possible cause";
@@ -138,7 +143,7 @@ pub(crate) fn effects(record: &Record, history: &History) -> Vec<Effect> {
 pub fn kinds_of_harm(record: &Record) -> Vec<String> {
     let Some(history) = record.history.as_deref() else { return Vec::new() };
     let Some(tried) = history.steps.trial.last() else { return Vec::new() };
-    let origin = (record.status, &tried.role, tried.fault == OVERLAP);
+    let origin = (record.status, &tried.role, [OVERLAP, SLOW_CALL].contains(&&*tried.fault));
     let key = |effect: &Effect| format!("{origin:?} {} {:?}", effect.kind, effect.output);
     effects(record, history).iter().map(key).collect()
 }
@@ -256,6 +261,9 @@ fn cause(faults: &[StepFault], trial: &[TriedStep]) -> Option<String> {
 /// "crashed after XACK orders, before INSERT payments", "lost the reply to XREADGROUP orders".
 fn place(fault: &StepFault) -> String {
     if let Some(target) = &fault.target {
+        if fault.manner.as_deref() == Some(WHILE_IDLE) {
+            return format!("{target} restarted while {} was idle", fault.node);
+        }
         return format!("{} of {target} {} on {}", fault.fault, between(fault), fault.node);
     }
     let point = &fault.after;

@@ -90,6 +90,7 @@ impl SweepObserver for RunCollector<'_> {
     fn begin(&self, phase: SweepPhase, runs: usize) {
         match phase {
             SweepPhase::FirstPass => self.watch.begin("first pass", Some(runs)),
+            SweepPhase::FirstPair => self.watch.begin("first pass, in a restart", Some(runs)),
             SweepPhase::Timers => self.watch.begin("listing the steps of timers", None),
             SweepPhase::OtherRuns => self.watch.begin("second pass", Some(runs)),
             SweepPhase::Pairs => self.watch.begin("pairs of faults", Some(runs)),

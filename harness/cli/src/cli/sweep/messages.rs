@@ -45,6 +45,9 @@ pub fn how_far(phase: SweepPhase, cases: &[SurveyedCase], done: usize) -> String
             plural(first_pass as u64, "run")
         );
     }
+    if phase == SweepPhase::FirstPair {
+        return "before the last run of the first pass".to_string();
+    }
     format!("after the first pass and {}", plural((done - first_pass) as u64, "further run"))
 }
 

@@ -1,6 +1,8 @@
 //! The sweep of one case: its first run, and the runs that repeat it with faults.
 
 use super::fault::{FaultForm, SweptFault, SweptFaultKind};
+use super::impact::host_of;
+use super::injection::Injection;
 use super::plan::CaseSweepPlan;
 use super::recovery::RecoveryRun;
 use super::settings::CaseSweepSettings;
@@ -17,7 +19,6 @@ use aftermath_application::targets::inputs::RelatedInputs;
 use aftermath_application::targets::late::{self, LateTimer, LoadTiming};
 use aftermath_core::cluster::ClusterSpec;
 use aftermath_core::computing::EarlierCharges;
-use aftermath_core::faults::{self, FaultSettings, Keeps, Rival};
 use aftermath_core::oversight;
 use aftermath_core::points::Action;
 use aftermath_core::seed::Seed;
@@ -25,31 +26,19 @@ use aftermath_core::source_lines::{SourceLine, WantedCall};
 use aftermath_core::workload::Recorded;
 use aftermath_judge::history::shown_points;
 use aftermath_judge::plan::settled_service;
-use aftermath_judge::plan::swarm::hosts::host;
 use aftermath_judge::record::RunId;
 use aftermath_judge::steps::Roles;
 use aftermath_judge::threads::in_order;
 use aftermath_record::history::kind;
 use aftermath_record::program_steps::{ProgramSteps, StepFault};
 use aftermath_record::record::{Record, Status};
-use aftermath_scenario::config::{
-    Expect, FaultAt, FaultConfig, PointNodes, Scenario, ServiceCase, ServiceConfig,
-};
-use aftermath_scenario::values::Time;
+use aftermath_record::words::step_run::WHILE_IDLE;
+use aftermath_scenario::config::{Expect, Scenario, ServiceCase, ServiceConfig};
 use aftermath_scenario::{Heading, Secrets, write_service};
 use aftermath_systems::protocol::{Nanos, SECOND};
 use std::borrow::Cow;
 use std::path::Path;
 use std::sync::{Arc, OnceLock};
-
-/// How long a crashed node stays down, unless its role has `restart`, ns.
-const DOWN_NS: Nanos = SECOND;
-
-/// How long a pause lasts by default, ns. The usual leases and session timeouts are shorter.
-const PAUSE_NS: Nanos = 60 * SECOND;
-
-/// How long an overlap holds an input up, ns. The usual timeouts of locks and requests are longer.
-const HOLD_NS: Nanos = SECOND;
 
 /// If a recovery outlasts the load, the run is made again with each of these values of
 /// `workload.after` that is higher than the last, ns.
@@ -68,6 +57,8 @@ pub struct CaseSweep<'a> {
     /// CPU times measured in the run without faults. Later runs reuse them up to their fault, so
     /// that they reach it at the same instant.
     charges: OnceLock<Arc<EarlierCharges>>,
+    /// When the load of that run ended, ns.
+    load_end_ns: OnceLock<Nanos>,
 }
 
 /// What the runs without faults have shown of a case so far.
@@ -128,8 +119,9 @@ impl<'a> CaseSweep<'a> {
         let expect = Expect::default();
         let written = ServiceCase { config, expect, draws: None, generated: None, ..case.clone() };
         let case = with_faults(scenario, &written, faults);
-        let charges = OnceLock::new();
-        let sweep = CaseSweep { scenario, case, spec, seed, settings, drops_faults, charges };
+        let (charges, load_end_ns) = Default::default();
+        let sweep =
+            CaseSweep { scenario, case, spec, seed, settings, drops_faults, charges, load_end_ns };
         let checked = sweep.subject(&sweep.case).preflight(sweep.id(0));
         checked.map_err(|why| why.to_string())?;
         Ok(sweep)
@@ -144,6 +136,7 @@ impl<'a> CaseSweep<'a> {
     pub fn survey(&self, folders: &RealRuns) -> CaseSurvey {
         let (record, first_run) = self.run(&self.case, 0, folders);
         self.charges.get_or_init(|| Arc::new(EarlierCharges::of_run(&first_run.usage)));
+        self.load_end_ns.get_or_init(|| first_run.load_end_ns);
         let scope = &self.settings.scope;
         let mut plan = self.observe(&first_run, |observed| CaseSweepPlan::new(observed, scope));
         let mut timers = Vec::new();
@@ -249,7 +242,7 @@ impl<'a> CaseSweep<'a> {
         }
         let secrets = self.subject(&self.case).secrets();
         let is_as_planned = |trial: &&SweptFault| {
-            matches!(trial.form, FaultForm::InWait(_))
+            matches!(trial.form, FaultForm::InWait(_) | FaultForm::Idle)
                 || run.points.triggers.values().any(|at| *at == trial.point)
         };
         if let Some(history) = &mut tried.record.history {
@@ -260,6 +253,9 @@ impl<'a> CaseSweep<'a> {
                 history.notes.push(LATE_RECOVERY.to_string());
             }
             describe(&mut history.steps, trials, &secrets);
+            if let [trial @ SweptFault { form: FaultForm::Idle, .. }] = trials {
+                history.steps.faults.extend(idle_restart(trial, &run, &secrets));
+            }
             if let [SweptFault { form: FaultForm::InWait(at_ns), point, .. }] = trials {
                 let list = &run.points.list;
                 let last = list.iter().rfind(|it| it.node == point.node && it.at_ns <= *at_ns);
@@ -287,9 +283,12 @@ impl<'a> CaseSweep<'a> {
         let CaseSweepSettings { scope, second_kinds, .. } = &self.settings;
         let mut after_ns = self.case.config.load_times().map_or(0, |load| load.after_ns);
         let mut run = Cow::Borrowed(run);
+        let fails_calls = first.kind == SweptFaultKind::RestartError;
         loop {
-            tried.misses_recovery =
-                self.observe(&run, |it| RecoveryRun::new(plan, it, &first.point).outlasts_load());
+            tried.misses_recovery = self.observe(&run, |it| {
+                let recovery = RecoveryRun::new(plan, it, &first.point);
+                if fails_calls { !recovery.is_back() } else { recovery.outlasts_load() }
+            });
             if !tried.misses_recovery {
                 break;
             }
@@ -300,8 +299,15 @@ impl<'a> CaseSweep<'a> {
             run = Cow::Owned(self.run(&case, 0, &RealRuns::default()).1);
         }
         let trials = self.observe(&run, |it| {
-            RecoveryRun::new(plan, it, &first.point).trials(scope, second_kinds)
+            let recovery = RecoveryRun::new(plan, it, &first.point);
+            if fails_calls {
+                recovery.failed_calls(scope)
+            } else {
+                recovery.trials(scope, second_kinds)
+            }
         });
+        // Only `--second` promises to try the whole recovery.
+        tried.misses_recovery &= !fails_calls;
         tried.seconds = trials.into_iter().map(|trial| SweptFault { after_ns, ..trial }).collect();
     }
 
@@ -333,6 +339,7 @@ impl<'a> CaseSweep<'a> {
     pub fn is_first_of_pairs(&self, trial: &SweptFault) -> bool {
         let is_at_step = !trial.is_at_reply || trial.kind == SweptFaultKind::LostReply;
         self.settings.first_kinds.contains(&trial.kind) && is_at_step
+            || trial.kind == SweptFaultKind::RestartError
     }
 
     fn run(&self, case: &ServiceCase, stratum: u32, folders: &RealRuns) -> (Record, Recorded) {
@@ -366,56 +373,13 @@ impl<'a> CaseSweep<'a> {
 
     fn case_with(&self, trials: &[&SweptFault]) -> ServiceCase {
         let mut case = self.case_timed(trials.first().map(|it| it.timing).unwrap_or_default());
+        let load_end_ns = self.load_end_ns.get().copied().unwrap_or(0);
+        let injection = Injection { spec: self.spec, settings: &self.settings, load_end_ns };
         for (place, trial) in trials.iter().enumerate() {
-            case.config.faults.push(self.fault(trial, place == 0));
+            case.config.faults.extend(injection.faults(trial, place == 0));
             case.config.change_load_times(|load| load.after_ns = load.after_ns.max(trial.after_ns));
         }
         case
-    }
-
-    fn fault(&self, trial: &SweptFault, is_first: bool) -> FaultConfig {
-        let SweptFault { kind, point, role, form, .. } = trial;
-        let entry = faults::ALL.iter().find(|entry| entry.name == kind.name());
-        let mut settings = match form {
-            FaultForm::Usual | FaultForm::InWait(_) | FaultForm::Keeping(_) => {
-                (entry.expect("each kind names a fault").default)()
-            }
-            FaultForm::AfterEffect => FaultSettings::error_after_effect(),
-            FaultForm::With(id) => FaultSettings::overlap_with(Rival::Named(id)),
-        };
-        settings.set_keeps(if let FaultForm::Keeping(keeps) = form {
-            *keeps
-        } else {
-            Keeps::Synced
-        });
-        let CaseSweepSettings { down_ns, first_down_ns, pause_ns, .. } = self.settings;
-        let chosen_ns = if is_first { first_down_ns.or(down_ns) } else { down_ns };
-        let own_role = self.spec.roles.iter().find(|own| own.name == *role);
-        let restart_ns = own_role.and_then(|role| role.restart_ns).filter(|ns| *ns > 0);
-        let for_ns = match kind {
-            SweptFaultKind::LostReply
-            | SweptFaultKind::LostRequest
-            | SweptFaultKind::ErrorReply => None,
-            SweptFaultKind::Overlap => Some(HOLD_NS),
-            SweptFaultKind::Pause => Some(pause_ns.or(chosen_ns).unwrap_or(PAUSE_NS)),
-            SweptFaultKind::Crash
-            | SweptFaultKind::PowerLoss
-            | SweptFaultKind::Stop
-            | SweptFaultKind::MachineLoss => Some(chosen_ns.or(restart_ns).unwrap_or(DOWN_NS)),
-        };
-        let node = PointNodes::default();
-        let at = match form {
-            FaultForm::InWait(at_ns) => FaultAt::Instant(Time(*at_ns)),
-            _ => FaultAt::Step { step: point.name(), node, nth: Some(point.nth), during: None },
-        };
-        FaultConfig {
-            settings,
-            place: host(&point.node),
-            at,
-            for_ns,
-            draws: None,
-            is_optional: false,
-        }
     }
 }
 
@@ -469,4 +433,20 @@ fn describe(steps: &mut ProgramSteps, trials: &[&SweptFault], secrets: &Secrets)
             }
         }
     }
+}
+
+/// The restart of a server while all is idle, if it has come. It starts at a time, so no step records it.
+fn idle_restart(trial: &SweptFault, run: &Recorded, secrets: &Secrets) -> Option<StepFault> {
+    let point = &trial.point;
+    Some(StepFault {
+        fault: SweptFaultKind::Stop.name().to_string(),
+        at_ns: run.faults.last()?.at?,
+        node: point.node.clone(),
+        target: host_of(point).map(str::to_string),
+        step: secrets.mask(&point.name()),
+        nth: point.nth,
+        after: "a wait".to_string(),
+        before: None,
+        manner: Some(WHILE_IDLE.to_string()),
+    })
 }

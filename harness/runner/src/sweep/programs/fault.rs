@@ -22,10 +22,15 @@ pub enum SweptFaultKind {
     Stop,
     MachineLoss,
     Pause,
+    Outage,
+    SlowCall,
+    LongCrash,
+    /// A crash, which gets the calls that fail during its restart as second faults.
+    RestartError,
 }
 
 impl SweptFaultKind {
-    pub const ALL: [SweptFaultKind; 9] = [
+    pub const ALL: [SweptFaultKind; 13] = [
         SweptFaultKind::Crash,
         SweptFaultKind::LostReply,
         SweptFaultKind::PowerLoss,
@@ -35,14 +40,33 @@ impl SweptFaultKind {
         SweptFaultKind::Stop,
         SweptFaultKind::MachineLoss,
         SweptFaultKind::Pause,
+        SweptFaultKind::Outage,
+        SweptFaultKind::SlowCall,
+        SweptFaultKind::LongCrash,
+        SweptFaultKind::RestartError,
     ];
 
     /// Whether a sweep without `--faults` has it.
     pub fn is_default(self) -> bool {
-        !matches!(self, SweptFaultKind::MachineLoss | SweptFaultKind::Pause)
+        !matches!(self, SweptFaultKind::MachineLoss | SweptFaultKind::Pause) && !self.is_long()
     }
 
-    /// Its name in scenarios.
+    /// Whether it is one of the faults of [`long`](super::long).
+    pub fn is_long(self) -> bool {
+        self.basis() != self
+    }
+
+    /// The fault of scenarios that it is made of. An outage of a database or a broker has others.
+    pub fn basis(self) -> SweptFaultKind {
+        match self {
+            SweptFaultKind::Outage => SweptFaultKind::ErrorReply,
+            SweptFaultKind::SlowCall => SweptFaultKind::Overlap,
+            SweptFaultKind::LongCrash | SweptFaultKind::RestartError => SweptFaultKind::Crash,
+            other => other,
+        }
+    }
+
+    /// Its name in `--faults`. Unless it is long, that is also its name in scenarios.
     pub fn name(self) -> &'static str {
         match self {
             SweptFaultKind::Crash => "process-crash",
@@ -54,12 +78,16 @@ impl SweptFaultKind {
             SweptFaultKind::Stop => "process-stop",
             SweptFaultKind::MachineLoss => "machine-loss",
             SweptFaultKind::Pause => "pause",
+            SweptFaultKind::Outage => "outage",
+            SweptFaultKind::SlowCall => "slow-call",
+            SweptFaultKind::LongCrash => "long-crash",
+            SweptFaultKind::RestartError => "restart-error",
         }
     }
 
     /// Whether it takes its node down or freezes it, so that the next step does not come.
     pub fn interrupts(self) -> bool {
-        self.kills() || matches!(self, SweptFaultKind::Stop | SweptFaultKind::Pause)
+        self.basis().kills() || matches!(self, SweptFaultKind::Stop | SweptFaultKind::Pause)
     }
 
     pub fn kills(self) -> bool {
@@ -151,4 +179,6 @@ pub enum FaultForm {
     With(String),
     /// The fault comes at this time, while the node waits to make its step, ns.
     InWait(Nanos),
+    /// The server of the step restarts before the last input, when all others are done.
+    Idle,
 }

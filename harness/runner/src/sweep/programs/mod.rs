@@ -9,6 +9,7 @@
 //! | Which kinds of fault are tried, and on which nodes? | `settings`, with `fault` |
 //! | At which points can a kind of fault come? | `survey` |
 //! | Which few points of a step stand for all of them? | `choice` |
+//! | Which of them get the faults that last for minutes? | `long` |
 //! | Which faults would leave the same state? | `twins` at files, and `silent` at reads |
 //! | What is the plan, from those four? | `plan` |
 //! | Where does a second fault come? | `recovery` |
@@ -16,6 +17,7 @@
 //! | Which planned runs does this command make? | `share` |
 //! | Which come first? | `order`, with `impact` |
 //! | How is the place of a fault named? | `place` |
+//! | Which faults of a scenario make up a trial? | `injection` |
 //! | How is one run made? | `case` |
 //! | Which runs get source lines? | `source` |
 //! | When is a run of an earlier command reused? | `journal` |
@@ -27,7 +29,9 @@ mod case;
 mod choice;
 mod fault;
 mod impact;
+mod injection;
 mod journal;
+mod long;
 mod not_tried;
 mod order;
 mod place;
@@ -52,7 +56,7 @@ use aftermath_judge::threads::{in_order, part};
 use aftermath_record::record::{Record, Status};
 use aftermath_scenario::config::{Scenario, ServiceCase};
 use case::{CaseSurvey, CaseSweep};
-use fault::SweptFault;
+use fault::{SweptFault, SweptFaultKind};
 pub use journal::Resumption;
 use journal::{EarlierSweep, FinishedRun, SweepJournal};
 use plan::CaseSweepPlan;
@@ -114,6 +118,8 @@ impl SurveyedCase {
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum SweepPhase {
     FirstPass,
+    /// The end of the first pass: the likeliest call that fails during a restart.
+    FirstPair,
     Timers,
     OtherRuns,
     Pairs,
@@ -325,9 +331,13 @@ impl<'a> ProgramSweep<'a> {
         for FinishedRun { case, record, scenario, .. } in self.earlier.runs.iter().cloned() {
             observer.add(case, SweptProgramRun { record, scenario });
         }
-        for phase in
-            [SweepPhase::FirstPass, SweepPhase::Timers, SweepPhase::OtherRuns, SweepPhase::Pairs]
-        {
+        for phase in [
+            SweepPhase::FirstPass,
+            SweepPhase::FirstPair,
+            SweepPhase::Timers,
+            SweepPhase::OtherRuns,
+            SweepPhase::Pairs,
+        ] {
             let is_whole = match phase {
                 SweepPhase::Timers => self.survey_timers(cases, jobs, observer),
                 _ => self.make_runs(phase, cases, jobs, observer),
@@ -367,21 +377,24 @@ impl<'a> ProgramSweep<'a> {
         let mut all = Vec::new();
         for (index, case) in cases.iter().enumerate() {
             let plan = &case.survey.plan;
+            let pairs = || {
+                let most = part(self.options.pairs, index, cases.len());
+                pair_runs(plan, |it| self.cases[index].is_first_of_pairs(it), &case.seconds, most)
+            };
             let runs = match phase {
                 SweepPhase::FirstPass => self.single_runs(index, plan).first_pass,
                 SweepPhase::Timers => Vec::new(),
                 SweepPhase::OtherRuns => self.single_runs(index, plan).others,
                 // The strata of pairs depend on the whole plan.
-                SweepPhase::Pairs if case.has_unsurveyed_timers() => Vec::new(),
-                SweepPhase::Pairs => {
-                    let most = part(self.options.pairs, index, cases.len());
-                    pair_runs(
-                        plan,
-                        |it| self.cases[index].is_first_of_pairs(it),
-                        &case.seconds,
-                        most,
-                    )
+                SweepPhase::FirstPair | SweepPhase::Pairs if case.has_unsurveyed_timers() => {
+                    Vec::new()
                 }
+                SweepPhase::FirstPair => {
+                    let is_of_restart =
+                        |run: &PlannedRun| run.faults[0].kind == SweptFaultKind::RestartError;
+                    Vec::from_iter(pairs().into_iter().find(is_of_restart))
+                }
+                SweepPhase::Pairs => pairs(),
             };
             let to_do = runs.into_iter().filter(|run| !case.seconds.contains_key(&run.stratum));
             all.extend(to_do.map(|run| (index, run)).enumerate());

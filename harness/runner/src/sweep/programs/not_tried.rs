@@ -66,6 +66,11 @@ pub fn without_steps(steps: &[PlannedStep], scope: &SweepScope, roles: &Roles) -
         SweptFaultKind::ErrorReply => Some("no step calls a stand-in"),
         SweptFaultKind::Overlap if roles.is_application => Some("no step can be held up"),
         SweptFaultKind::Overlap => Some("it needs [inputs]"),
+        _ if kind.is_long() && !roles.is_application => Some("it needs [inputs]"),
+        SweptFaultKind::Outage => Some("no step calls a server"),
+        SweptFaultKind::SlowCall | SweptFaultKind::LongCrash | SweptFaultKind::RestartError => {
+            Some("no step changes anything")
+        }
         SweptFaultKind::Crash
         | SweptFaultKind::PowerLoss
         | SweptFaultKind::Stop
@@ -97,6 +102,14 @@ pub fn other_points(steps: &[PlannedStep], crowded: usize) -> Option<String> {
     }
     let clause = "further inputs that take the same paths: add --every-point";
     steps.iter().any(is_sampled).then(|| clause.to_string())
+}
+
+/// Says that the long faults were tried only at some steps.
+pub fn long_faults_at_reads(steps: &[PlannedStep]) -> Option<String> {
+    let kinds = [SweptFaultKind::Outage, SweptFaultKind::SlowCall, SweptFaultKind::LongCrash];
+    let is_tried = |kind: &SweptFaultKind| steps.iter().any(|step| applies(*kind, step));
+    let clause = "long faults at reads and within transactions: add --every-point";
+    kinds.iter().any(is_tried).then(|| clause.to_string())
 }
 
 /// Says what lies outside the listed part of the load: the steps with these names, and what was cut.

@@ -10,6 +10,7 @@
 //! | an error reply | at each step that calls a third party, before and after its effect |
 //! | SIGTERM | also in a wait that ends with a change |
 //! | any other, and a crash | once at each step that commits, answers or changes something |
+//! | a [long](super::long) one | once in all, after the others |
 
 use super::fault::{FaultForm, SweptFault, SweptFaultKind};
 use super::impact::CallImpact;
@@ -20,6 +21,7 @@ const CRASHES_PER_ROUND: usize = 6;
 
 pub fn is_in_first_pass(fault: &SweptFault) -> bool {
     match (fault.kind, fault.impact) {
+        (kind, _) if kind.is_long() => fault.rank == 0,
         (_, CallImpact::Uncommitted | CallImpact::None) => false,
         (SweptFaultKind::Crash, CallImpact::Commits) => fault.rank == 0 || !fault.is_at_reply,
         (SweptFaultKind::Overlap | SweptFaultKind::ErrorReply, _) => fault.rank < 2,

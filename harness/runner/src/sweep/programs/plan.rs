@@ -3,6 +3,7 @@
 use super::choice::ChosenPoints;
 use super::fault::{SweepScope, SweptFault, SweptFaultKind};
 use super::impact::is_lock;
+use super::long::{self, LongFaults};
 use super::survey::{ObservedRun, PointSurvey};
 use super::{not_tried, silent, twins};
 use aftermath_application::targets::late::LoadTiming;
@@ -121,6 +122,18 @@ impl CaseSweepPlan {
                 if candidates.is_empty() || !is_asked && !kind.is_default() {
                     continue;
                 }
+                if kind.is_long() {
+                    let earlier = self.trials.iter().chain(&trials).collect();
+                    let every_point = scope.every_point;
+                    let faults =
+                        LongFaults { observed, survey: &survey, step, earlier, every_point };
+                    let own = faults.trials(kind);
+                    if !own.is_empty() {
+                        self.enter(step, count, kind, own.len() as u64);
+                    }
+                    trials.extend(own.into_iter().map(|trial| SweptFault { timing, ..trial }));
+                    continue;
+                }
                 let chosen = if !is_asked {
                     ChosenPoints { points: Vec::new(), is_complete: true }
                 } else if scope.every_point {
@@ -156,6 +169,7 @@ impl CaseSweepPlan {
             }
             self.row(step, count);
         }
+        long::rank(&mut trials);
         trials.sort_by_key(|trial| trial.rank);
         if !scope.every_point && !scope.has_own_faults {
             trials = twins::merge(trials, points);
@@ -211,6 +225,7 @@ impl CaseSweepPlan {
         not_tried.extend(not_tried::without_steps(rows, scope, roles));
         if !scope.every_point {
             not_tried.extend(not_tried::other_points(rows, self.crowded.len()));
+            not_tried.extend(not_tried::long_faults_at_reads(rows));
         }
         let after_load = points.after_load.iter().filter(|point| is_work(point, &self.nodes));
         let mut late: BTreeSet<String> =

@@ -36,8 +36,28 @@ impl<'a> RecoveryRun<'a> {
     /// slow to start may not even have begun it.
     pub fn outlasts_load(&self) -> bool {
         let mut late = self.points.after_load.iter().filter(|it| is_work(it, &self.plan.nodes));
-        let is_back = self.later().any(|(_, point)| self.is_usual_step_of_failed_node(point));
-        !is_back || late.any(|point| !self.plan.knows(point))
+        !self.is_back() || late.any(|point| !self.plan.knows(point))
+    }
+
+    /// Whether the failed node has done any of its usual work again during the load.
+    pub fn is_back(&self) -> bool {
+        self.later().any(|(_, point)| self.is_usual_step_of_failed_node(point))
+    }
+
+    /// The second faults of `restart-error`: a lost request at each step of the failed node that comes
+    /// before its first input, or that it never makes without faults.
+    pub fn failed_calls(&self, scope: &SweepScope) -> Vec<SweptFault> {
+        let is_input =
+            |index| self.steps.step_of(index).is_some_and(|it| self.steps.list[it].is_input);
+        let mut own = self.later().filter(|(_, point)| point.node == self.first.node);
+        let input_ns = own.find(|(index, _)| is_input(*index)).map(|(_, point)| point.at_ns);
+        let mut trials = self.trials(scope, &[SweptFaultKind::LostRequest].into());
+        trials.retain(|SweptFault { point, rank, .. }| {
+            let is_early = input_ns.is_none_or(|input_ns| point.at_ns < input_ns);
+            *rank == 0 && point.node == self.first.node && (is_early || !self.plan.knows(point))
+        });
+        trials.sort_by_key(|trial| trial.impact);
+        trials
     }
 
     /// The trials of these kinds of fault. The first of every step comes before the second of any.

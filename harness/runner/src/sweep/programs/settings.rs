@@ -75,6 +75,7 @@ impl CaseSweepSettings {
         let mut second_kinds = BTreeSet::new();
         if options.has_second_faults {
             second_kinds = if is_default { killing.clone() } else { kinds.clone() };
+            second_kinds.retain(|kind| !kind.is_long());
             first_kinds = kinds_named(&options.first_faults, spec.noun())?;
             if first_kinds.is_empty() {
                 first_kinds = if killing.is_empty() {

@@ -77,7 +77,9 @@ pub fn single_runs(plan: &CaseSweepPlan, options: &ProgramSweepOptions) -> Singl
         };
         likeliest_first(indices, faults).into_iter().map(run).collect()
     });
-    SingleRuns { first_pass, others }
+    let mut runs = SingleRuns { first_pass, others };
+    runs.first_pass.sort_by_key(|run| run.faults[0].kind.is_long());
+    runs
 }
 
 /// The runs that add a second fault. `seconds` has those faults by the stratum of the run with the

@@ -114,18 +114,29 @@ impl<'a> PointSurvey<'a> {
             SweptFaultKind::LostRequest
             | SweptFaultKind::ErrorReply
             | SweptFaultKind::Overlap
-            | SweptFaultKind::Stop => replies.clear(),
+            | SweptFaultKind::Stop
+            | SweptFaultKind::Outage
+            | SweptFaultKind::SlowCall
+            | SweptFaultKind::LongCrash
+            | SweptFaultKind::RestartError => replies.clear(),
         }
         candidates.append(&mut replies);
         candidates.retain(|index| {
             let point = &points[*index];
             match kind {
                 SweptFaultKind::Overlap => self.can_hold_up(*index),
-                _ if is_lock(point) => false,
+                _ if is_lock(point) || kind.is_long() && !roles.is_application => false,
+                SweptFaultKind::SlowCall => self.can_hold_up(*index) && point.action.has_effect(),
+                SweptFaultKind::Outage => {
+                    server_of(point).is_some_and(|server| roles.is_server(server))
+                        && !point.is_disconnect()
+                }
                 SweptFaultKind::Crash
                 | SweptFaultKind::LostReply
                 | SweptFaultKind::MachineLoss
-                | SweptFaultKind::Pause => true,
+                | SweptFaultKind::Pause
+                | SweptFaultKind::LongCrash
+                | SweptFaultKind::RestartError => true,
                 SweptFaultKind::PowerLoss => self.with_disk.contains(&*point.node),
                 SweptFaultKind::LostRequest => server_of(point).is_some() && !point.is_disconnect(),
                 SweptFaultKind::ErrorReply => {
@@ -215,20 +226,25 @@ impl<'a> PointSurvey<'a> {
             FaultForm::InWait(_) => Some(point),
             _ => self.next_effect(step, index),
         };
-        let has_effect = match (kind, &form) {
-            (_, FaultForm::InWait(_))
+        let has_effect = match (kind.basis(), &form) {
+            (_, FaultForm::InWait(_) | FaultForm::Idle)
             | (SweptFaultKind::LostRequest, _)
             | (SweptFaultKind::ErrorReply, FaultForm::Usual) => false,
             (SweptFaultKind::Overlap, _) => server_of(point).is_none(),
             _ => true,
         };
         let run = self.observed.points;
-        let own_call =
-            if matches!(form, FaultForm::InWait(_)) { None } else { self.call_at(index) };
+        let is_at_call = !matches!(form, FaultForm::InWait(_) | FaultForm::Idle);
+        let own_call = self.call_at(index).filter(|_| is_at_call);
         let calls = [own_call, if kind.interrupts() { next } else { None }];
         SweptFault {
             kind,
-            place: place_of(run, self.steps, index, has_effect),
+            place: match (&form, server_of(point)) {
+                (FaultForm::Idle, Some(server)) => {
+                    format!("idle, with a restart of {}", self.observed.roles.role(server))
+                }
+                _ => place_of(run, self.steps, index, has_effect),
+            },
             point: point.clone(),
             role: step.role.clone(),
             step: step.name.clone(),
@@ -262,7 +278,7 @@ impl<'a> PointSurvey<'a> {
     }
 
     /// How much is at stake for a kind of fault at a point.
-    fn impact(&self, step: &Step, kind: SweptFaultKind, index: usize) -> CallImpact {
+    pub fn impact(&self, step: &Step, kind: SweptFaultKind, index: usize) -> CallImpact {
         let (points, roles) = (self.steps.points, self.observed.roles);
         // A reply counts as its request.
         let request = step.points.iter().rfind(|it| **it <= index).copied().unwrap_or(index);
@@ -287,6 +303,14 @@ impl<'a> PointSurvey<'a> {
         impact
     }
 
+    /// Whether a step is a request whose reply may bring the next piece of work.
+    pub fn asks_for_work(&self, step: &Step) -> bool {
+        let brings_work = |reply: &usize| {
+            self.steps.step_of(*reply).is_some_and(|it| self.steps.list[it].is_input)
+        };
+        step.is_poll || step.replies.iter().any(brings_work)
+    }
+
     /// The forms in which a kind of fault is tried at a point.
     fn forms(&self, kind: SweptFaultKind, index: usize) -> Vec<FaultForm> {
         let ObservedRun { inputs, roles, .. } = self.observed;
@@ -296,18 +320,18 @@ impl<'a> PointSurvey<'a> {
             // A mail server that answers with an error has not taken the mail.
             (SweptFaultKind::ErrorReply, _) if is_mail => vec![FaultForm::Usual],
             (SweptFaultKind::ErrorReply, _) => vec![FaultForm::Usual, FaultForm::AfterEffect],
-            (SweptFaultKind::Overlap, Some(held)) => {
+            (SweptFaultKind::Overlap | SweptFaultKind::SlowCall, Some(held)) => {
                 let copy =
                     inputs.can_be_copied(held, self.gets_requests).then_some(FaultForm::Usual);
                 let mut rivals = inputs.rivals(held);
                 // A program has many transactions that only read.
-                if is_lock(point) && !self.follows_read(index) {
+                if kind.is_long() || is_lock(point) && !self.follows_read(index) {
                     rivals.truncate(1);
                 }
                 let others = rivals.into_iter().map(|id| FaultForm::With(id.to_string()));
                 copy.into_iter().chain(others).collect()
             }
-            (SweptFaultKind::Overlap, None) => vec![FaultForm::Usual],
+            (SweptFaultKind::Overlap | SweptFaultKind::SlowCall, None) => vec![FaultForm::Usual],
             (
                 SweptFaultKind::Crash
                 | SweptFaultKind::LostReply
@@ -315,7 +339,10 @@ impl<'a> PointSurvey<'a> {
                 | SweptFaultKind::LostRequest
                 | SweptFaultKind::Stop
                 | SweptFaultKind::MachineLoss
-                | SweptFaultKind::Pause,
+                | SweptFaultKind::Pause
+                | SweptFaultKind::Outage
+                | SweptFaultKind::LongCrash
+                | SweptFaultKind::RestartError,
                 _,
             ) => vec![FaultForm::Usual],
         }
