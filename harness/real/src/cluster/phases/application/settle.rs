@@ -9,6 +9,7 @@
 //! | the same with other values, after an input was resent | the quiet time, if the plan allows that |
 //! | a row is missing, or a server holds something unusual | the drain time |
 //! | after a short drain time, a row would count as lost, or a node keeps failing | the default drain time |
+//! | after an outage of minutes, a row would count as lost, or work as stuck | over an hour |
 //! | something keeps changing | several drain times, and then the run shows nothing |
 
 use super::ask::{SENDER, ask_patiently};
@@ -18,10 +19,11 @@ use crate::cluster::builtin::requests::Request;
 use crate::cluster::node::setup::await_ready;
 use crate::cluster::node::{FAILURES_MAX, Node};
 use crate::cluster::phases::operator;
+use crate::cluster::run::Run;
 use crate::cluster::threads::sleep_until;
 use crate::error::{Error, Result};
 use aftermath_core::application::{Observation, Output, OutputLog};
-use aftermath_core::hosts::{Exit, HostEnd};
+use aftermath_core::hosts::{Exit, HostEnd, HostFault, HostPlace};
 use aftermath_core::servers::Holdings;
 use aftermath_core::workload::LongOutage;
 use std::sync::atomic::Ordering;
@@ -34,6 +36,9 @@ const WORK_PAUSE: Duration = Duration::from_secs(15);
 
 /// A node that has run for this long since its last failure does not fail at every start.
 const HAS_STARTED_AFTER: Duration = Duration::from_secs(2);
+
+/// A program whose calls have failed for minutes may wait this long before it tries again.
+const LONG_BACKOFF: Duration = Duration::from_secs(65 * 60);
 
 /// A run waits for at most so many drain times, and a reference run for so many quiet times.
 const WAITS_MAX: u32 = 4;
@@ -75,8 +80,8 @@ pub fn settle(progress: &Progress) -> Result<()> {
     let is_settled = await_rows(progress, Duration::from_nanos(drain_ns))?;
     let mut quiet_for = progress.quiet_for();
     let has_ended_early = run.recorded.lock().application.has_ended_early;
-    if is_settled && !has_ended_early && needs_confirmation(progress) {
-        quiet_for = confirm(progress)?;
+    if let Some(wait) = confirming_wait(progress).filter(|_| is_settled && !has_ended_early) {
+        quiet_for = confirm(progress, wait)?;
     }
     progress.is_over.store(true, Ordering::SeqCst);
     outputs::require_whole_files(progress)?;
@@ -89,18 +94,36 @@ pub fn settle(progress: &Progress) -> Result<()> {
     Ok(())
 }
 
-/// Whether the run would accuse a program that may only be slower than its `drain_within`. Work that
-/// a server still holds accuses nobody.
-fn needs_confirmation(progress: &Progress) -> bool {
+/// The longer wait of a run that would accuse a program which may only be slow. Work that a server still
+/// holds accuses nobody, but after a long fault it is likely to wait for a backoff.
+fn confirming_wait(progress: &Progress) -> Option<Duration> {
     let Progress { run, plan, .. } = progress;
-    if !run.spec.deterministic || plan.is_reference || run.plan.drain_ns >= LongOutage::AMPLE_NS {
-        return false;
+    if !run.spec.deterministic || plan.is_reference {
+        return None;
     }
-    if run.nodes.iter().any(is_failing) {
-        return true;
-    }
-    let work = run.recorded.lock().application.holdings.beyond(&plan.normal_holdings);
-    work.is_empty() && !has_met_goals(progress)
+    let ample = Duration::from_nanos(LongOutage::AMPLE_NS);
+    let has_work =
+        !run.recorded.lock().application.holdings.beyond(&plan.normal_holdings).is_empty();
+    let lacks_rows = !has_met_goals(progress);
+    let wait = if run.nodes.iter().any(is_failing) {
+        ample
+    } else if run.plan.faults.iter().any(HostFault::is_long) && (has_work || lacks_rows) {
+        if had_outage(run) { LONG_BACKOFF } else { ample }
+    } else if lacks_rows && !has_work {
+        ample
+    } else {
+        return None;
+    };
+    (wait > Duration::from_nanos(run.plan.drain_ns)).then_some(wait)
+}
+
+/// Whether a server or a third party was away for long.
+fn had_outage(run: &Run) -> bool {
+    run.plan.faults.iter().filter(|fault| fault.is_long()).any(|fault| {
+        let is_at_server =
+            matches!(&fault.place, HostPlace::Host(node) if run.spec.server_at(node).is_some());
+        is_at_server || fault.settings.effect().fails_request()
+    })
 }
 
 /// Whether a node has failed since the faults healed, and has not shown since that it can run.
@@ -109,13 +132,13 @@ fn is_failing(node: &Node) -> bool {
     node.failures_in_a_row() > 0 && !has_lasted
 }
 
-/// Waits as long as a run does by default, and returns for how long all was quiet in the end. Unless a
+/// Waits for longer, and returns for how long all was quiet in the end. Unless a
 /// row comes, the earlier rows stay the result: the wait may have let some of them expire.
-fn confirm(progress: &Progress) -> Result<Duration> {
+fn confirm(progress: &Progress, wait: Duration) -> Result<Duration> {
     let run = progress.run;
     let earlier = run.recorded.lock().application.clone();
     let begun = progress.last_activity();
-    let is_settled = await_rows(progress, Duration::from_nanos(LongOutage::AMPLE_NS))?;
+    let is_settled = await_rows(progress, wait)?;
     let changes = |logs: &[OutputLog]| logs.iter().map(|log| log.changes.len()).sum::<usize>();
     let has_new_rows =
         changes(&run.recorded.lock().application.outputs) > changes(&earlier.outputs);
@@ -124,7 +147,9 @@ fn confirm(progress: &Progress) -> Result<Duration> {
         *observation = Observation { has_ended_early: observation.has_ended_early, ..earlier };
         return Ok(begun.elapsed());
     }
-    run.note("rows came later than `drain_within`, and the run waited for them".to_string());
+    if has_new_rows {
+        run.note("rows came later than `drain_within`, and the run waited for them".to_string());
+    }
     if !is_settled {
         run.doubt("the outputs kept changing after those late rows".to_string());
     }
