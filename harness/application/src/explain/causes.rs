@@ -11,7 +11,11 @@ use crate::rows::wording;
 use aftermath_core::application::cells::BESIDE;
 use aftermath_core::application::lists::is_within;
 use aftermath_core::application::{Output, RefusedKey, Sent};
-use aftermath_core::workload::Recorded;
+use aftermath_core::cluster::ClusterSpec;
+use aftermath_core::faults::Effect;
+use aftermath_core::hosts::HostPlace;
+use aftermath_core::servers::Protocol;
+use aftermath_core::workload::{Recorded, WorkloadPlan};
 use aftermath_record::words::list;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -213,6 +217,35 @@ fn remedy(output: &Output, compared: &OutputDiff) -> Option<String> {
     Some(format!(
         "if {column} in {name} {condition} after a fault, write `ignore = [\"{column}\"]`"
     ))
+}
+
+/// Says so if a fault has restarted a server that had saved nothing since the load began. The second text
+/// is the remedy.
+pub fn forgetful_server(
+    spec: &ClusterSpec,
+    plan: &WorkloadPlan,
+    run: &Recorded,
+) -> Option<[String; 2]> {
+    let mut faults = plan.faults.iter().zip(&run.faults).filter(|(_, it)| it.at.is_some());
+    faults.find_map(|(fault, injected)| {
+        let HostPlace::Host(name) = &fault.place else { return None };
+        let (_, role) = spec.nodes().find(|(node, _)| node == name)?;
+        let is_stand_in = role.server.as_ref()?.protocol.is_some_and(Protocol::is_stand_in);
+        let restarts =
+            matches!(fault.settings.effect(), Effect::Crash { .. } | Effect::Terminate { .. });
+        let node = run.nodes.iter().position(|node| node == name)?;
+        let mut samples = run.usage.during(0..injected.until).iter();
+        let has_saved = samples.any(|sample| sample.node == node && sample.written_bytes > 0);
+        (spec.deterministic && restarts && !is_stand_in && !has_saved).then(|| {
+            [
+                format!(
+                    "by its own settings, {name} saved nothing to its disk, so its restart dropped \
+                     what it held"
+                ),
+                format!("to keep that data, turn on the persistence of the server `{}`", role.name),
+            ]
+        })
+    })
 }
 
 /// "bank answered 409 to POST /charges, …", if a stand-in has refused a call because of its key.

@@ -117,6 +117,13 @@ pub fn record(judged: &ApplicationRun, id: RunId) -> Record {
                 history.notes.extend(overlaps::note(&comparison));
             } else {
                 section.causes.extend(causes::refused_key(recorded));
+                let lacks_data = history.violations().any(|it| it.kind != kind::DUPLICATED);
+                if let Some([cause, remedy]) =
+                    causes::forgetful_server(spec, run.plan, recorded).filter(|_| lacks_data)
+                {
+                    section.causes.push(cause);
+                    section.remedies.push(remedy);
+                }
             }
             evidence
         }
