@@ -8,7 +8,7 @@ use aftermath_record::format::record::Status;
 use aftermath_record::summary::findings::Finding;
 use aftermath_record::summary::row::Row;
 use aftermath_record::summary::step_table::{StepCell, StepOutcome, StepRow, StepTable, columns};
-use aftermath_record::words::step_run::{self, Ending};
+use aftermath_record::words::step_run::{self, Ending, SLOW_CALL};
 use aftermath_record::words::{self, distinct, list, plural};
 use serde::Serialize;
 use std::cmp::Reverse;
@@ -389,7 +389,7 @@ pub fn notes(row: &Row, table: &StepTable) -> Vec<String> {
 
 /// Those of the [`notes`] that say what the runs themselves have met.
 pub fn caveats(row: &Row, table: &StepTable) -> Vec<String> {
-    let mut notes = Vec::new();
+    let mut notes = repeated_work(table);
     if let Some(history) = table.first_run.and_then(|record| record.history.as_deref()) {
         let of_first_run = words::history::notes(history).into_iter();
         notes.extend(of_first_run.map(|note| format!("without faults: {note}")));
@@ -403,6 +403,32 @@ pub fn caveats(row: &Row, table: &StepTable) -> Vec<String> {
         notes.push(format!("{runs} did not repeat from the same seed, so a replay may differ"));
     }
     notes
+}
+
+/// A line for each everyday event that has led to duplicates which the claim allows. A deployment or a slow
+/// reply comes far more often than a crash.
+fn repeated_work(table: &StepTable) -> Vec<String> {
+    let mut lines = Vec::new();
+    for (fault, event) in [("process-stop", "a graceful stop"), (SLOW_CALL, "a slow call")] {
+        let cells = table.singles.iter().filter_map(|row| row.cell(fault));
+        let allowed =
+            cells.flat_map(|cell| &cell.outcomes).filter(|it| it.ending == Ending::Allowed);
+        let mut runs = 0;
+        let mut outputs = Vec::new();
+        for outcome in allowed {
+            let duplicates = outcome.effects.iter().filter(|it| it.kind == kind::DUPLICATED);
+            runs += if duplicates.clone().count() > 0 { outcome.runs } else { 0 };
+            outputs.extend(duplicates.filter_map(|effect| effect.output.clone()));
+        }
+        if !outputs.is_empty() {
+            lines.push(format!(
+                "{event} repeats work: {} had duplicates in {}, which the claim allows",
+                plural(runs, "run"),
+                list(distinct(outputs.into_iter()))
+            ));
+        }
+    }
+    lines
 }
 
 /// Everything that a sweep did not try, as clauses: the runs that its table lacks, and then what
