@@ -19,6 +19,8 @@ pub enum NameGuess {
     Expendable,
     /// A file is a log for people to read. A table with such a name is more likely an audit trail.
     LogFile,
+    /// A queue or a status is for work that the program has given up. This only chooses words.
+    GivenUp,
 }
 
 impl NameGuess {
@@ -45,6 +47,17 @@ impl NameGuess {
             ],
             NameGuess::Expendable => &["cache", "cached", "metric", "stat"],
             NameGuess::LogFile => &["err", "log"],
+            NameGuess::GivenUp => &[
+                "abandoned",
+                "dead",
+                "deadletter",
+                "discarded",
+                "dlq",
+                "error",
+                "failed",
+                "poison",
+                "xq",
+            ],
         }
     }
 

@@ -254,6 +254,10 @@ pub struct OutputTable {
     /// Whether an input with an unknown outcome may take effect here and not in the other outputs, as
     /// in a log of attempts. Its generated values need not match theirs either.
     pub independent: bool,
+    /// Whether this output lists the work that the program has given up, as a dead-letter queue or a
+    /// query for failed jobs does. The rows of those inputs may then be missing from the other outputs.
+    /// Such an output does not turn the discovery off.
+    pub given_up: bool,
     /// The tables of the `sqlite` file whose rows do not count as pending work. `*` matches any
     /// text.
     pub not_pending: Vec<String>,

@@ -14,6 +14,7 @@
 //! | Does another order of the inputs still give the stated rows? | `stated_order` |
 //! | Do the replies to the inputs fit the same run without faults? | `replies` |
 //! | Did each flow of requests come to its end? | `flows` |
+//! | Which rows belong to work that the program has given up? | `given_up` |
 //! | What counts in an output whose guarantee is unknown? | `discovered` |
 
 pub mod comparison;
@@ -22,6 +23,7 @@ pub mod discovered;
 pub mod excuses;
 pub mod explanation;
 pub mod flows;
+pub mod given_up;
 pub mod replies;
 pub mod row_files;
 pub mod row_order;

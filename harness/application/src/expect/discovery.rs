@@ -64,6 +64,15 @@ pub fn discover(
     if found.outputs.is_empty() {
         return Err(found.unreadable.pop().unwrap_or_else(|| why_none(&run.application)));
     }
+    for written in &application.beside_discovered {
+        if found.outputs.iter().any(|it| it.name.eq_ignore_ascii_case(&written.name)) {
+            return Err(format!(
+                "the output `{}` has the name of a discovered one\n  Rename it in [outputs].",
+                written.name
+            ));
+        }
+        found.outputs.push(written.clone());
+    }
     let plan = ApplicationPlan { discovered: found, ..ApplicationPlan::default() };
     if spec.for_plan(Some(&plan)).client.count > HOSTS_MAX {
         return Err(format!(

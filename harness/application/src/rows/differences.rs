@@ -80,6 +80,8 @@ pub struct RowDifferences {
     pub doubtful_link: Option<BrokenLink>,
     /// The first row that is right, but in the wrong place. It counts as wrong.
     pub misplaced: Option<MisplacedRow>,
+    /// The keys that would differ, and belong to inputs which the program was allowed to give up.
+    pub given_up: Vec<Row>,
     /// The rows that the output has.
     pub delivered: u64,
 }

@@ -1,6 +1,7 @@
 //! Collects the evidence that a run of an application needs in order to be held.
 
 use crate::compare::flows::never_accepted;
+use crate::compare::given_up;
 use crate::expect::expectation::ExpectedOutputs;
 use crate::rows::wording;
 use aftermath_core::application::{OutputLog, RefusedKey};
@@ -64,7 +65,18 @@ pub fn collect(spec: &ClusterSpec, run: &Recorded, expectation: &ExpectedOutputs
     let held: Vec<String> = held_work(run, expectation).into_iter().map(|(_, what)| what).collect();
     let after_healing = after_healing(spec, run, &expectation.plain);
     // Held work is stuck only once the outputs are quiet. Until then the run is merely pending.
+    let given_up = given_up::suspected(run, expectation);
+    let is_allowed = spec.application.iter().flat_map(|it| &it.outputs).any(|it| it.lists_given_up);
     let stuck = match observation.quiet_for_ns {
+        Some(_) if !held.is_empty() && !given_up.is_empty() => Some(format!(
+            "work was given up: the servers held {}; {}",
+            list(given_up),
+            if is_allowed {
+                "the output with `given_up` does not explain all that is missing"
+            } else {
+                given_up::REMEDY
+            }
+        )),
         Some(quiet_ns) if !held.is_empty() => Some(stuck(spec, run, held, quiet_ns)),
         _ => None,
     };

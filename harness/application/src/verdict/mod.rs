@@ -20,6 +20,7 @@ mod overlaps;
 mod procedure;
 
 use crate::compare::comparison::RunComparison;
+use crate::compare::given_up;
 use crate::compare::replies::forms::with_unknown_form;
 use crate::expect::expectation::ExpectedOutputs;
 use crate::expect::stores;
@@ -37,7 +38,7 @@ use aftermath_judge::service::unreached;
 use aftermath_judge::status::{AfterHealing, Evidence, Findings};
 use aftermath_record::application::{self as section, WORKLOAD};
 use aftermath_record::history::{Availability, History, kind};
-use aftermath_record::record::{Claimed, Counts, Fault, Guarantee, Record, Time};
+use aftermath_record::record::{Claimed, Counts, Fault, Guarantee, Record, Status, Time};
 use aftermath_record::words;
 use blind_spots::blind_spot;
 use output::OutputVerdict;
@@ -55,6 +56,24 @@ pub struct ApplicationRun<'a> {
 
 /// Judges a run and writes its record.
 pub fn record(judged: &ApplicationRun, id: RunId) -> Record {
+    // A job that was given up leaves keys and rows that look like pending work. They are none if the
+    // outputs are right without them.
+    if let Ok((recorded, _)) = observed_run(judged)
+        && !given_up::listed_rows(judged.application, recorded).is_empty()
+    {
+        let mut tidied = recorded.clone();
+        tidied.application.holdings.contents.clear();
+        let result = &Ok(tidied);
+        let run = HistoryRun { result, folder: judged.run.folder.clone(), ..judged.run };
+        let record = record_as_it_is(&ApplicationRun { run, ..*judged }, id);
+        if record.status == Status::Held {
+            return record;
+        }
+    }
+    record_as_it_is(judged, id)
+}
+
+fn record_as_it_is(judged: &ApplicationRun, id: RunId) -> Record {
     let ApplicationRun { run, spec, application, .. } = judged;
     let nothing = Recorded::default();
     let observed_run = observed_run(judged);
@@ -109,6 +128,7 @@ pub fn record(judged: &ApplicationRun, id: RunId) -> Record {
                 evidence::held_work(recorded, expectation).into_iter().unzip();
             history.stuck = if evidence.stuck.is_some() { counts.into_iter().max() } else { None };
             section.held = held;
+            section.given_up = given_up::suspected(recorded, expectation);
             section.quiet_ns = recorded.application.quiet_for_ns.unwrap_or(0);
             section.cost = cost::of_inputs(spec, expectation);
             add_outputs(&mut history, &mut section, outputs, faults.len());
@@ -118,6 +138,13 @@ pub fn record(judged: &ApplicationRun, id: RunId) -> Record {
             } else {
                 section.causes.extend(causes::refused_key(recorded));
                 let lacks_data = history.violations().any(|it| it.kind != kind::DUPLICATED);
+                if lacks_data && !section.given_up.is_empty() {
+                    let work = words::list(section.given_up.clone());
+                    section
+                        .causes
+                        .push(format!("the program seems to have given work up ({work})"));
+                    section.remedies.push(given_up::REMEDY.to_string());
+                }
                 if let Some([cause, remedy]) =
                     causes::forgetful_server(spec, run.plan, recorded).filter(|_| lacks_data)
                 {
@@ -213,7 +240,8 @@ fn judge_outputs(
     for (number, output) in outputs.iter().enumerate() {
         if let Some(judged) = output::wrong_without_faults(comparison, number, faults) {
             let name = &output.name;
-            section.causes.push(format!("{name} differs from its `rows` even without any fault"));
+            let what = if output.lists_given_up { "has rows" } else { "differs from its `rows`" };
+            section.causes.push(format!("{name} {what} even without any fault"));
             results.insert(number, judged);
             continue;
         }

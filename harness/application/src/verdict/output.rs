@@ -14,6 +14,7 @@ use aftermath_judge::history::longest;
 use aftermath_record::application::Output;
 use aftermath_record::history::{Anomaly, kind};
 use aftermath_record::record::{Counts, Fault, Guarantee, Time, ValueClass};
+use aftermath_record::words::application::fate;
 use aftermath_record::words::plural;
 use std::collections::BTreeSet;
 
@@ -188,6 +189,7 @@ fn anomalies(name: &str, found: &RowDifferences, claimed: &Guarantee) -> Vec<Ano
             .map(|duplicated| Anomaly { allowed: claimed.duplicates, ..duplicated }),
         anomaly(name, kind::WRONG, wrong.collect()),
         of_keys(kind::UNEXPECTED, &found.unexpected),
+        of_keys(kind::GIVEN_UP, &found.given_up).map(|rows| Anomaly { allowed: true, ..rows }),
     ];
     all.into_iter().flatten().collect()
 }
@@ -203,8 +205,9 @@ fn anomaly(name: &str, kind: &str, mut rows: Vec<String>) -> Option<Anomaly> {
         kind: kind.to_string(),
         count,
         text: format!(
-            "{} of {name} {verb} {kind}: {}{more}",
+            "{} of {name} {verb} {}: {}{more}",
             plural(count, "row"),
+            fate(kind),
             rows.join("; ")
         ),
         values: rows,

@@ -15,6 +15,7 @@ use crate::compare::copies::{PossibleCopies, at_most_once};
 use crate::compare::discovered::DiscoveredOutput;
 use crate::compare::excuses::DifferenceExcuses;
 use crate::compare::explanation::{CandidateReference, CandidateReferences, ReferenceSearch};
+use crate::compare::given_up;
 use crate::compare::replies::ReplyCheck;
 use crate::compare::row_files;
 use crate::compare::row_order;
@@ -70,6 +71,7 @@ impl RunComparison<'_> {
                 Ok(self.against_all(search, &trials))
             }
         })?;
+        given_up::excuse(self, group, &mut outputs);
         // Step 4 keeps a difference that the fault may not have made from accusing the application.
         excuses.apply(&mut outputs, &chosen.state)?;
         if !is_explained {
@@ -123,7 +125,10 @@ impl RunComparison<'_> {
     pub fn against_no_rows(&self, number: usize) -> OutputDiff {
         let output = &self.outputs()[number];
         let differences = stated::differences(output, final_rows(self.run, number));
-        let differences = differences.expect("it states its rows");
+        let mut differences = differences.expect("it states its rows");
+        if output.lists_given_up {
+            differences.unexpected.clear();
+        }
         OutputDiff { view: View::of(output), differences, from_resends: 0, doubt: None }
     }
 

@@ -55,6 +55,8 @@ pub struct Application {
     pub logins: Vec<Login>,
     /// There are none if they are to be discovered.
     pub outputs: Vec<Output>,
+    /// The outputs of given-up work, if there are no others. They join those that are discovered.
+    pub beside_discovered: Vec<Output>,
     /// The entries of `[discovered]`, by the names of their places. `None` drops a place.
     pub adjustments: BTreeMap<String, Option<Adjustment>>,
     /// The [servers that a discovery has recognised](Discovered::servers).
@@ -195,6 +197,8 @@ pub struct Output {
     pub is_ordered: bool,
     /// Whether a doubtful input may have taken effect more or less often here than in other outputs.
     pub is_independent: bool,
+    /// Whether its rows are the work that the program has given up. A run without faults has none.
+    pub lists_given_up: bool,
     /// Whether the scenario does not have it.
     pub is_discovered: bool,
     /// Whether it is discovered, and no entry of `[discovered]` gives its guarantee.
@@ -230,6 +234,7 @@ impl Output {
             is_end_to_end: false,
             is_ordered: false,
             is_independent: false,
+            lists_given_up: false,
             is_discovered: false,
             lacks_guarantee: false,
             not_pending: Vec::new(),

@@ -34,7 +34,7 @@ fn can_share(spec: &ClusterSpec, one: &Output, other: &Output) -> bool {
     if let (Source::Files(_), Source::Files(_)) | (Source::Keys(_), Source::Keys(_)) =
         (&one.source, &other.source)
     {
-        return one.is_discovered && one.nodes == other.nodes;
+        return one.is_discovered && other.is_discovered && one.nodes == other.nodes;
     }
     let protocol = one.nodes.first().and_then(|node| spec.any_server_at(node)?.protocol);
     let has_same_database = match (&one.source, &other.source) {

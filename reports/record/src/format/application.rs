@@ -33,6 +33,9 @@ pub struct Application {
     /// The work that the servers still held at the end, as phrases that begin with a count.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub held: Vec<String>,
+    /// What they held in places or states whose names suggest that the program has given it up.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub given_up: Vec<String>,
     /// For how long nothing had changed when the run ended. A later redelivery was not seen.
     pub quiet_ns: u64,
     /// The cost of the inputs in the reference run; `None` in real time, where nothing counts it.

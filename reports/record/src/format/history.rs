@@ -21,6 +21,8 @@ pub mod kind {
     pub const CUSTOM: &str = "custom";
     /// A row of an application's output that has other values than without faults.
     pub const WRONG: &str = "wrong";
+    /// A row of an application's output whose input the program was allowed to give up.
+    pub const GIVEN_UP: &str = "given-up";
     pub const WRITE_SKEW: &str = "G2-item";
     pub const WRONG_TOTAL: &str = "wrong-total";
     pub const NEGATIVE_VALUE: &str = "negative-value";

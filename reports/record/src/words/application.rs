@@ -10,9 +10,10 @@ use crate::format::record::Guarantee;
 const KEYS_MAX: u64 = 5;
 
 /// What happened to the rows that have a kind of anomaly.
-fn fate(anomaly: &str) -> &str {
+pub fn fate(anomaly: &str) -> &str {
     match anomaly {
         kind::REORDERED => "out of order",
+        kind::GIVEN_UP => "given up",
         other => other,
     }
 }
@@ -77,6 +78,9 @@ pub fn row_files(output: &str) -> [String; 2] {
 
 /// The work that servers still held: "work stuck (1 pending entry of orders)".
 pub(crate) fn stuck(application: &Application) -> String {
+    if !application.given_up.is_empty() {
+        return format!("work given up ({})", list(application.given_up.clone()));
+    }
     if application.held.is_empty() {
         return STUCK.to_owned();
     }

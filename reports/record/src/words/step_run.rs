@@ -151,7 +151,9 @@ pub fn kinds_of_harm(record: &Record) -> Vec<String> {
 /// The work that the system still held at the end, if any.
 fn stuck(history: &History) -> Option<Effect> {
     let size = history.stuck?;
-    let short = format!("{} stuck", amount(size as f64));
+    let is_given_up = history.application.as_ref().is_some_and(|it| !it.given_up.is_empty());
+    let short =
+        if is_given_up { "given up".to_owned() } else { format!("{} stuck", amount(size as f64)) };
     let full = history::stuck(history)?;
     Some(Effect { kind: "stuck".to_owned(), output: None, size, short, full })
 }

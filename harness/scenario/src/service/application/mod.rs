@@ -101,7 +101,15 @@ fn prepare_workload(settings: &mut Settings) {
 
 /// The number of clients of the application that these settings describe.
 pub fn clients(settings: &Settings) -> u32 {
-    1 + settings.keys("outputs").len().min(OUTPUTS_MAX) as u32
+    let outputs = if discovers_outputs(settings) { 0 } else { settings.keys("outputs").len() };
+    1 + outputs.min(OUTPUTS_MAX) as u32
+}
+
+/// Whether no output is written, apart from those of given-up work.
+fn discovers_outputs(settings: &Settings) -> bool {
+    let lists_given_up =
+        |name: &String| settings.get(&format!("outputs.{name}.given_up")) == Some(&json!(true));
+    settings.keys("outputs").iter().all(lists_given_up)
 }
 
 /// Reads the inputs and outputs, and keeps their tables in `source`; `None` after an error.
@@ -128,8 +136,11 @@ pub fn read(
         settings.key_error("outputs", problem.help("read several tables with one query"));
         return None;
     }
-    let adjustments = discovered::read(settings, !outputs.is_empty(), source);
+    let adjustments = discovered::read(settings, !discovers_outputs(settings), source);
     application.outputs = outputs.into_iter().collect::<Option<_>>()?;
+    if discovers_outputs(settings) {
+        application.beside_discovered = std::mem::take(&mut application.outputs);
+    }
     application.adjustments = adjustments?;
     if !are_inputs_valid {
         return None;

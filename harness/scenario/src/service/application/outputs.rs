@@ -26,6 +26,11 @@ pub fn read(entry: &Entry, spec: &ClusterSpec, inputs: &Application) -> Option<O
     if table.sqlite.is_none() {
         entry.reject("not_pending", "an output without `sqlite`", "write it in [servers] instead");
     }
+    if table.given_up {
+        for key in ["rows", "guarantee", "end_to_end", "ordered", "independent"] {
+            entry.reject(key, "an output with `given_up`", "it is not compared: remove this key");
+        }
+    }
     let (nodes, source) = source(entry, &table, kind, text, spec)?;
     let access = match &source {
         Source::Http { port, .. } => access::read(entry, &table.headers, (&nodes, *port), inputs),
@@ -43,11 +48,13 @@ pub fn read(entry: &Entry, spec: &ClusterSpec, inputs: &Application) -> Option<O
         key: table.key,
         compare,
         ignore: table.ignore,
-        rows: table.rows.map(|rows| rows.into_iter().map(row_of).collect()),
+        rows: (table.rows.map(|rows| rows.into_iter().map(row_of).collect()))
+            .or(table.given_up.then(Vec::new)),
         claims: table.guarantee,
         is_end_to_end: table.end_to_end,
         is_ordered: table.ordered,
         is_independent: table.independent,
+        lists_given_up: table.given_up,
         is_discovered: false,
         lacks_guarantee: false,
         not_pending: table.not_pending,

@@ -108,13 +108,20 @@ fn confirming_wait(progress: &Progress) -> Option<Duration> {
     let wait = if run.nodes.iter().any(is_failing) {
         ample
     } else if run.plan.faults.iter().any(HostFault::is_long) && (has_work || lacks_rows) {
-        if had_outage(run) { LONG_BACKOFF } else { ample }
+        if had_outage(run) && !has_given_up(progress) { LONG_BACKOFF } else { ample }
     } else if lacks_rows && !has_work {
         ample
     } else {
         return None;
     };
     (wait > Duration::from_nanos(run.plan.drain_ns)).then_some(wait)
+}
+
+/// Whether the program says that it will not try some work again.
+fn has_given_up(progress: &Progress) -> bool {
+    let logs = &progress.run.recorded.lock().application.outputs;
+    let mut outputs = progress.application.outputs.iter().zip(logs);
+    outputs.any(|(output, log)| output.lists_given_up && !log.rows.is_empty())
 }
 
 /// Whether a server or a third party was away for long.

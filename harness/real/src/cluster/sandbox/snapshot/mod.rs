@@ -67,7 +67,9 @@ fn maker_of(spec: &ClusterSpec) -> ClusterSpec {
     maker.archiving.disks = None;
     maker.computing = None;
     if let Some(application) = &mut maker.application {
-        application.outputs.retain(|output| !output.is_discovered);
+        if application.outputs.iter().any(|output| output.is_discovered) {
+            application.outputs.clear();
+        }
         application.servers.clear();
         application.messages.iter_mut().for_each(|message| message.due_ns = 0);
         maker.client.count = application.clients();
