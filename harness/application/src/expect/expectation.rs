@@ -1,6 +1,7 @@
 //! What the two main reference runs say about every other run of an application.
 
 use super::columns::{stable_view, with_sums};
+use super::schedule::{OutputSchedule, PeriodicJob};
 use super::shape::OutputShape;
 use super::{places, stated};
 use crate::plan::ReferenceVariation;
@@ -30,6 +31,8 @@ pub struct ExpectedOutputs {
     pub shape: OutputShape,
     /// What the servers hold at the end of a run without faults.
     pub normal_holdings: Holdings,
+    /// For each output of a scheduler that may have rows, its jobs. Its `shape` compares nothing.
+    pub schedules: BTreeMap<usize, Result<OutputSchedule, String>>,
 }
 
 impl ExpectedOutputs {
@@ -40,6 +43,9 @@ impl ExpectedOutputs {
         references: ReferenceRuns,
     ) -> Result<ExpectedOutputs, String> {
         let plain = references(&ReferenceVariation::Plain)?;
+        if application.is_scheduler() {
+            return Ok(ExpectedOutputs::of_scheduler(&application.outputs, plain));
+        }
         let shifted = references(&ReferenceVariation::Shifted)?;
         let outputs = application.outputs.iter().enumerate();
         let views =
@@ -49,7 +55,25 @@ impl ExpectedOutputs {
         normal_holdings.merge(shifted.application.holdings.clone());
         let shape =
             OutputShape::new(&application.outputs, views, [&plain, &shifted].map(Arc::clone));
-        Ok(ExpectedOutputs { plain, shifted, shape, normal_holdings })
+        Ok(ExpectedOutputs { plain, shifted, shape, normal_holdings, schedules: BTreeMap::new() })
+    }
+
+    fn of_scheduler(outputs: &[Output], plain: Arc<Recorded>) -> ExpectedOutputs {
+        let ticking = outputs.iter().enumerate().filter(|(_, output)| !output.must_be_empty());
+        let schedules =
+            ticking.map(|(number, it)| (number, OutputSchedule::of(it, number, &plain)));
+        let views = vec![Err(String::new()); outputs.len()];
+        ExpectedOutputs {
+            shape: OutputShape::new(outputs, views, [&plain, &plain].map(Arc::clone)),
+            schedules: schedules.collect(),
+            normal_holdings: Holdings::default(),
+            shifted: Arc::clone(&plain),
+            plain,
+        }
+    }
+
+    fn periodic_jobs(&self) -> impl Iterator<Item = &PeriodicJob> {
+        self.schedules.values().flatten().flat_map(|schedule| schedule.jobs.values())
     }
 
     /// Tells a run which rows to wait for, and lets its load cover all work on the inputs.
@@ -63,6 +87,7 @@ impl ExpectedOutputs {
         let replies = self.plain.application.replies.iter();
         let with_errors = replies.filter(|(_, replies)| graphql_error(&replies[0]).is_some());
         own.with_errors = with_errors.map(|(message, _)| *message).collect();
+        own.window_ns = self.periodic_jobs().map(PeriodicJob::window_ns).max().unwrap_or(0);
         own.normal_holdings = self.normal_holdings.clone();
         for (output, view) in self.shape.views.iter().enumerate() {
             own.goals[output] = view.as_ref().ok().map(|view| Goal {
@@ -72,8 +97,12 @@ impl ExpectedOutputs {
         }
     }
 
-    /// When the last row before the probe arrived in the plain run.
+    /// When the last row before the probe arrived in the plain run. The load of a scheduler covers two
+    /// ticks of each job instead.
     pub fn last_row_ns(&self) -> Nanos {
+        if !self.schedules.is_empty() {
+            return self.periodic_jobs().map(PeriodicJob::second_tick_ns).max().unwrap_or(0);
+        }
         let observation = &self.plain.application;
         let times =
             observation.outputs.iter().flat_map(|log| &log.changes).map(|change| change.at_ns);

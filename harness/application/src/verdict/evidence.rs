@@ -10,6 +10,7 @@ use aftermath_core::points::{Action, FileChange, Point};
 use aftermath_core::workload::{LongOutage, Recorded};
 use aftermath_judge::history::ended;
 use aftermath_judge::status::{AfterHealing, Evidence};
+use aftermath_record::record::Counts;
 use aftermath_record::words::{list, time};
 use aftermath_systems::protocol::Nanos;
 use std::collections::BTreeSet;
@@ -106,6 +107,26 @@ pub fn collect(spec: &ClusterSpec, run: &Recorded, expectation: &ExpectedOutputs
     }
 }
 
+/// The evidence of a scheduler. Its ticks stand for inputs, and their rate shows its recovery.
+pub fn of_scheduler(run: &Recorded, expectation: &ExpectedOutputs) -> Evidence {
+    let has_no_ticks = expectation.schedules.is_empty();
+    let why = "an application without inputs needs an output that a periodic job writes";
+    Evidence {
+        system_failures: run.ended.iter().map(|end| ended(run, end)).collect(),
+        reference_problem: reused_key(&expectation.plain).or(has_no_ticks.then(|| why.to_string())),
+        accepted: 1,
+        delivered: 1,
+        after_healing: not_ready(run).unwrap_or(AfterHealing::Served),
+        undecided: run.doubts.clone(),
+        ..Evidence::of_stream(&Counts::default())
+    }
+}
+
+fn not_ready(run: &Recorded) -> Option<AfterHealing> {
+    let nodes = Some(run.not_ready.clone()).filter(|nodes| !nodes.is_empty()).map(list)?;
+    Some(AfterHealing::NotSeen(format!("{nodes} did not get ready after the faults; see the log")))
+}
+
 /// Why work that no longer moves leaves a run without a verdict, and how to get one.
 fn stuck(spec: &ClusterSpec, run: &Recorded, held: Vec<String>, quiet_ns: Nanos) -> String {
     let is_at = |node: &str| held.iter().any(|what| what.ends_with(&format!(" at {node}")));
@@ -169,11 +190,8 @@ fn reused_key(plain: &Recorded) -> Option<String> {
 /// | changed no output after the last input, though the run without faults did | not seen |
 /// | is none of these | served |
 fn after_healing(spec: &ClusterSpec, run: &Recorded, plain: &Recorded) -> AfterHealing {
-    if !run.not_ready.is_empty() {
-        return AfterHealing::NotSeen(format!(
-            "{} did not get ready after the faults; see the log",
-            list(run.not_ready.clone())
-        ));
+    if let Some(not_seen) = not_ready(run) {
+        return not_seen;
     }
     if run.faults.iter().all(|fault| fault.at.is_none()) {
         return AfterHealing::Served;

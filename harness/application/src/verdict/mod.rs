@@ -12,12 +12,14 @@
 //! | What did one output show, and does its guarantee allow that? | `output` |
 //! | Was an input accepted, did the work end, and did the application serve again? | `evidence` |
 //! | Would the outputs show the loss of each input? | `blind_spots` |
+//! | Do the jobs of an application without inputs keep their schedules? | `scheduler` |
 
 mod blind_spots;
 mod evidence;
 mod output;
 mod overlaps;
 mod procedure;
+mod scheduler;
 
 use crate::compare::comparison::RunComparison;
 use crate::compare::given_up;
@@ -42,6 +44,7 @@ use aftermath_record::record::{Claimed, Counts, Fault, Guarantee, Record, Status
 use aftermath_record::words;
 use blind_spots::blind_spot;
 use output::OutputVerdict;
+use scheduler::SchedulerVerdict;
 use std::collections::BTreeMap;
 
 /// A run of an application, with its reference runs.
@@ -83,6 +86,16 @@ fn record_as_it_is(judged: &ApplicationRun, id: RunId) -> Record {
     let mut history = History { workload: WORKLOAD.to_string(), ..history::outline(run, recorded) };
     let mut section = inputs(application, &recorded.application.sent);
     let mut evidence = match observed_run {
+        Ok((_, expectation)) if application.is_scheduler() => {
+            let SchedulerVerdict { outputs, causes } =
+                scheduler::judge(&application.outputs, recorded, expectation, &faults);
+            let mut evidence = evidence::of_scheduler(recorded, expectation);
+            evidence.undecided.extend(outputs.iter().filter_map(|output| output.doubt.clone()));
+            section.causes = causes;
+            section.quiet_ns = recorded.application.quiet_for_ns.unwrap_or(0);
+            add_outputs(&mut history, &mut section, outputs, faults.len());
+            evidence
+        }
         Ok((_, expectation)) => {
             let mut evidence = evidence::collect(spec, recorded, expectation);
             let is_pending = evidence::is_pending(recorded, expectation);

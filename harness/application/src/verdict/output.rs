@@ -33,7 +33,7 @@ pub struct OutputVerdict {
 
 impl OutputVerdict {
     /// The result of an output whose rows were not compared.
-    fn empty(output: &application::Output, faults: &[Fault]) -> OutputVerdict {
+    pub fn empty(output: &application::Output, faults: &[Fault]) -> OutputVerdict {
         OutputVerdict {
             result: Output {
                 name: output.name.clone(),
@@ -174,7 +174,7 @@ pub fn observed(counts: &Counts, claimed: &Guarantee) -> Guarantee {
     }
 }
 
-fn anomalies(name: &str, found: &RowDifferences, claimed: &Guarantee) -> Vec<Anomaly> {
+pub fn anomalies(name: &str, found: &RowDifferences, claimed: &Guarantee) -> Vec<Anomaly> {
     let of_keys = |kind, keys: &[Row]| anomaly(name, kind, keys.iter().map(wording::row).collect());
     let links = found.links.iter().map(|link| link.text.clone());
     let wrong = found
@@ -195,7 +195,7 @@ fn anomalies(name: &str, found: &RowDifferences, claimed: &Guarantee) -> Vec<Ano
 }
 
 /// An anomaly with one text for each of its rows; `None` if it has no rows.
-fn anomaly(name: &str, kind: &str, mut rows: Vec<String>) -> Option<Anomaly> {
+pub fn anomaly(name: &str, kind: &str, mut rows: Vec<String>) -> Option<Anomaly> {
     let count = u64::try_from(rows.len()).ok().filter(|count| *count > 0)?;
     rows.dedup();
     let verb = if count == 1 { "was" } else { "were" };

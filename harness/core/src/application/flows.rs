@@ -79,7 +79,7 @@ impl Application {
     /// The number of messages that are held back until the faults have healed: the last one, with the
     /// requests of its flow right before it. If that flow is all there is, faults need some of it.
     pub fn probe_length(&self) -> usize {
-        let last = self.messages.len() - 1;
+        let Some(last) = self.messages.len().checked_sub(1) else { return 0 };
         let of_flow = (0..last).rev().take_while(|other| self.is_same_flow(*other, last)).count();
         if of_flow == last { 1 } else { of_flow + 1 }
     }

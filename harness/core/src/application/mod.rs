@@ -50,7 +50,8 @@ pub const CLIENT_SCRIPT: &str = r#"exec "$AFTERMATH" application-client"#;
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct Application {
     pub inputs: Vec<Input>,
-    /// The messages of all inputs, in the order in which they are due. There is at least one.
+    /// The messages of all inputs, in the order in which they are due. Only a
+    /// [scheduler](Application::is_scheduler) has none.
     pub messages: Vec<Message>,
     pub logins: Vec<Login>,
     /// There are none if they are to be discovered.
@@ -76,6 +77,11 @@ pub struct Adjustment {
 }
 
 impl Application {
+    /// Whether it has no inputs, so that the rows of its outputs are the ticks of periodic jobs.
+    pub fn is_scheduler(&self) -> bool {
+        self.messages.is_empty()
+    }
+
     /// About the time between two reads of the output that is read most often.
     pub fn shortest_poll_ns(&self) -> Nanos {
         let periods = self.outputs.iter().map(|output| output.period_with(self.messages.len()));

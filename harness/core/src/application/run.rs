@@ -53,6 +53,8 @@ pub struct ApplicationPlan {
     pub quiet_ns: Nanos,
     /// Whether a run may end after the quiet time if a resent input could explain its other rows.
     pub may_end_early: bool,
+    /// The last part of a scheduler's run, in which the rates of its jobs must be the usual ones again.
+    pub window_ns: Nanos,
     /// The run lasts at least this long.
     pub min_length_ns: Nanos,
 }
@@ -134,6 +136,8 @@ pub struct Observation {
     /// Whether it has [ended early](ApplicationPlan::may_end_early). It then counts only if that
     /// explanation is right.
     pub has_ended_early: bool,
+    /// When a run of a scheduler stopped looking for further ticks.
+    pub watched_until_ns: Nanos,
     /// The ends of the logs of the application's own nodes, to explain a reference run without rows.
     pub log_endings: String,
 }

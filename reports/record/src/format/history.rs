@@ -23,6 +23,8 @@ pub mod kind {
     pub const WRONG: &str = "wrong";
     /// A row of an application's output whose input the program was allowed to give up.
     pub const GIVEN_UP: &str = "given-up";
+    /// A tick of a periodic job that fell into an outage.
+    pub const MISSED: &str = "missed";
     pub const WRITE_SKEW: &str = "G2-item";
     pub const WRONG_TOTAL: &str = "wrong-total";
     pub const NEGATIVE_VALUE: &str = "negative-value";

@@ -59,6 +59,9 @@ pub(crate) fn observed<'a>(outputs: impl Iterator<Item = (&'a str, Option<Guaran
 /// "9 of 10 inputs acknowledged, 2 resent".
 pub(crate) fn inputs(application: &Application) -> String {
     let Application { offered, acknowledged, resent, redelivered, .. } = *application;
+    if offered == 0 {
+        return "no inputs".to_owned();
+    }
     let mut text = format!("{} acknowledged", counted(offered as f64, "input"));
     if acknowledged < offered {
         text = format!("{} of {text}", amount(acknowledged as f64));

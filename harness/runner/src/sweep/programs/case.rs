@@ -142,7 +142,7 @@ impl<'a> CaseSweep<'a> {
         let mut timers = Vec::new();
         if record.status != Status::Held {
             plan.trials.clear();
-        } else if self.spec.application.is_some() {
+        } else if self.spec.application.as_ref().is_some_and(|it| !it.is_scheduler()) {
             let roles = Roles::of(self.spec);
             timers = late::timers(&first_run, &roles, &plan.nodes, |step| scope.selects(step));
             plan.late.extend(timers.iter().flat_map(|timer| timer.steps.clone()));

@@ -16,6 +16,7 @@ use super::impact::{CallImpact, host_of};
 use super::survey::{ObservedRun, PointSurvey};
 use aftermath_core::points::{Action, Point};
 use aftermath_judge::steps::Step;
+use aftermath_systems::protocol::Nanos;
 
 /// An input gets a fault at no more than so many calls with one name.
 const CALLS_MAX: usize = 3;
@@ -74,7 +75,9 @@ impl LongFaults<'_> {
             }
             // A node that only waits for work leaves nothing to recover.
             SweptFaultKind::RestartError => {
-                let has_begun = self.observed.inputs.current(point.at_ns).is_some();
+                let inputs = self.observed.inputs;
+                let has_begun =
+                    inputs.current(point.at_ns).is_some() || inputs.current(Nanos::MAX).is_none();
                 changes
                     && has_begun
                     && !self.survey.asks_for_work(self.step)

@@ -159,11 +159,12 @@ pub fn read(
     Some(application)
 }
 
-/// The entries of `[inputs]` or `[outputs]`, with their names checked. No input is an error, and
-/// gives one `None`.
+/// The entries of `[inputs]` or `[outputs]`, with their names checked. Only a scheduler has no input, and
+/// its outputs cannot be discovered. For any other that is an error, and gives one `None`.
 fn entries<'a>(settings: &'a Settings<'a>, table: &str) -> Vec<Option<Entry<'a>>> {
     let entries = Entry::all(settings, table);
-    if entries.is_empty() && table == "inputs" {
+    let is_scheduler = !settings.mentions("inputs") && !discovers_outputs(settings);
+    if entries.is_empty() && table == "inputs" && !is_scheduler {
         report_missing_input(settings);
         return vec![None];
     }
@@ -192,7 +193,8 @@ fn report_missing_input(settings: &Settings) {
     }
     let problem = Problem::new("an application needs at least one input");
     let place = first_table(settings);
-    let help = "add [inputs.NAME] with, say, http = \"POST http://api:8000/orders\"";
+    let help = "add [inputs.NAME] with, say, http = \"POST http://api:8000/orders\"; a scheduler \
+                needs none, but its outputs must be written";
     settings.key_error(place, problem.help(help));
 }
 

@@ -29,6 +29,7 @@
 //! | `settle` | decides when the run has waited long enough |
 //! | `caches` | lets the application rebuild the keys that it lacks |
 //! | `stores` | lists the places that have data |
+//! | `ticks` | replaces the load and the wait, if there are no inputs |
 
 mod access;
 mod ask;
@@ -42,6 +43,7 @@ mod refusals;
 mod settle;
 mod staleness;
 mod stores;
+mod ticks;
 mod warm_up;
 
 use super::{actions, schedule};
@@ -73,6 +75,10 @@ pub fn execute(progress: &'static Progress) -> Result<()> {
                 run.abort(error);
             }
         });
+    }
+    if progress.application.is_scheduler() {
+        ticks::execute(progress)?;
+        return refusals::check_trust(progress);
     }
     let mut sender = Sender::new(progress);
     if progress.plan.is_reference {

@@ -123,6 +123,9 @@ pub fn watch(progress: &Progress, group: &[usize]) -> Result<()> {
 /// Whether a row may still come whose time of arrival matters.
 fn needs_times(progress: &Progress, output: usize) -> Result<bool> {
     let run = progress.run;
+    if progress.application.is_scheduler() {
+        return Ok(true);
+    }
     let has_probed = run.recorded.lock().application.probe_ns.is_some();
     if progress.plan.is_reference {
         return Ok((progress.plan.is_timed || !run.spec.deterministic) && !has_probed);

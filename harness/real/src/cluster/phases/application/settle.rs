@@ -235,7 +235,7 @@ fn ask_servers(progress: &Progress) -> Result<Result<Holdings, String>> {
 
 /// Records the nodes that are not back at work. In virtual time no machine is too slow, so a node
 /// that has kept failing for ample time has failed to recover, unless the faults call for an operator.
-fn check_nodes(progress: &Progress) {
+pub fn check_nodes(progress: &Progress) {
     let run = progress.run;
     let (failing, others): (Vec<_>, Vec<_>) =
         run.nodes.iter().partition(|node| keeps_failing(node));
