@@ -30,6 +30,7 @@
 //! | choose the style of a run, so that each style gets its share of the CPU time | `styles` |
 //! | choose the kinds of fault of a run, after runs have broken | `suspects` |
 //! | draw random episodes, or the few long faults of a blind swarm | `random` |
+//! | silence a node for up to a minute | `silences` |
 //! | let nodes leave in turn, so that one of them must pass the data on | `handover` |
 //! | list the steps and kinds of log line that each episode of a run has shown | `sightings` |
 //! | rate the faults that could start at each, and add one to its episode | `shots` |
@@ -44,6 +45,7 @@ mod replays;
 mod schedule;
 mod shots;
 mod sightings;
+mod silences;
 mod styles;
 mod suspects;
 #[cfg(test)]
@@ -93,6 +95,8 @@ const REPLAY_CYCLE: [Aim; 8] = {
 const NARROW: u64 = 2;
 /// One of so many runs with long faults is a relay, if the cluster has majorities.
 const RELAY: u64 = 3;
+/// One of so many others has one long silence instead.
+const SILENCE: u64 = 3;
 /// An episode is repeated for a step only if that comes within one of so many parts of the time for
 /// faults, so that a run has room for several. Later steps are left to replays and traps.
 const EPISODE_PARTS: u64 = 4;
@@ -216,8 +220,13 @@ impl Aimer {
         let draw = &mut Seed(seed).stream("swarm/aimed");
         let (swarm, spec) = (Arc::clone(&self.swarm), Arc::clone(&self.spec));
         let tempo = &mut Tempo::draw(&swarm, &spec, self.settle_ns(), draw)?;
-        tempo.keep_only(|kind| self.suspects.is_kept(kind, draw));
         self.planned += 1;
+        if let Some(schedule) = self.first_silence(tempo, draw) {
+            self.accounts.count(Style::Blind);
+            let known_signatures = self.signatures.clone();
+            return Ok(PlannedRun { schedule, style: Style::Blind, known_signatures });
+        }
+        tempo.keep_only(|kind| self.suspects.is_kept(kind, draw));
         if self.planned == 1 {
             let actions = tempo.each_action(draw).into_iter();
             self.waiting.extend(actions.filter(|alone| fits(alone, tempo)));
@@ -233,6 +242,12 @@ impl Aimer {
             },
         };
         Ok(PlannedRun { schedule, style, known_signatures: self.signatures.clone() })
+    }
+
+    /// The runs after the first each try a long silence of another kind, until all kinds have had one.
+    fn first_silence(&self, tempo: &Tempo, draw: &mut Draw) -> Option<Schedule> {
+        let kind = *silences::kinds(tempo).get((self.planned as usize).checked_sub(2)?)?;
+        only(tempo, || silences::draw(tempo, Some(kind), silences::FIRST_NS, draw))
     }
 
     /// Fills the rest of a schedule with aimed episodes, and with random ones if none is left.
@@ -476,9 +491,20 @@ fn blind(tempo: &Tempo, draw: &mut Draw) -> Option<Schedule> {
     {
         return Some(schedule);
     }
-    let mut tries = 0..REJECTIONS_MAX;
-    let fits = tries.any(|_| schedule.append(&tempo.long_faults(draw), tempo.swarm, tempo.spec));
-    fits.then_some(schedule)
+    if draw.below(SILENCE) == 0
+        && let Some(schedule) =
+            only(tempo, || silences::draw(tempo, None, silences::LATER_NS, draw))
+    {
+        return Some(schedule);
+    }
+    only(tempo, || Some(tempo.long_faults(draw)))
+}
+
+/// A schedule of the first drawn episode that the limits of the swarm allow.
+fn only(tempo: &Tempo, mut draw_episode: impl FnMut() -> Option<Episode>) -> Option<Schedule> {
+    let mut schedule = Schedule::new(tempo.swarm);
+    let mut episodes = (0..REJECTIONS_MAX).filter_map(|_| draw_episode());
+    episodes.any(|it| schedule.append(&it, tempo.swarm, tempo.spec)).then_some(schedule)
 }
 
 fn fits(episode: &Episode, tempo: &Tempo) -> bool {

@@ -50,11 +50,20 @@ impl Accounts {
         SHARES[index].0
     }
 
+    /// Counts a run whose style was not chosen here.
+    pub fn count(&mut self, style: Style) {
+        self.of(style).planned += 1;
+    }
+
     /// Takes the cost of a run that is over.
     pub fn charge(&mut self, style: Style, cost: u64) {
-        let index = SHARES.iter().position(|(own, _)| *own == style).expect("each has a share");
-        self.0[index].measured += 1;
-        self.0[index].cost += cost;
+        let account = self.of(style);
+        account.measured += 1;
+        account.cost += cost;
+    }
+
+    fn of(&mut self, style: Style) -> &mut Account {
+        &mut self.0[SHARES.iter().position(|(own, _)| *own == style).expect("each has a share")]
     }
 }
 

@@ -154,6 +154,17 @@ fn a_third_of_the_runs_have_a_few_long_faults() {
 }
 
 #[test]
+fn the_first_ten_runs_silence_a_node_with_each_kind_that_can() {
+    let (swarm, spec) = cluster("");
+    let faults = search(&swarm, &spec, 10).into_iter().flat_map(|schedule| schedule.faults());
+    let long = faults.filter(|fault| fault.for_ns >= Some(32_000 * MILLISECOND));
+    let kinds = BTreeSet::from_iter(long.map(|fault| fault.settings.entry().name));
+    for kind in ["process-crash", "power-loss", "process-stop", "pause", "partition"] {
+        assert!(kinds.contains(kind), "{kind} is not among {kinds:?}");
+    }
+}
+
+#[test]
 fn in_a_relay_each_node_leaves_as_another_returns() {
     let (swarm, spec) = cluster("kinds = ['process-crash']");
     let is_relay = |(_, schedule): &&(u64, Schedule)| {
