@@ -54,7 +54,7 @@ impl LongFaults<'_> {
     }
 
     fn is_telling(&self, kind: SweptFaultKind, index: usize) -> bool {
-        let points = &self.observed.points.list;
+        let (points, roles) = (&self.observed.points.list, self.observed.roles);
         let point = &points[index];
         let changes = self.survey.impact(self.step, kind, index) <= CallImpact::Changes;
         let is_own = |other: &&Point| other.node == point.node;
@@ -73,15 +73,19 @@ impl LongFaults<'_> {
             SweptFaultKind::LongCrash if is_of_file(point) => {
                 changes && !points[index + 1..].iter().find(is_own).is_some_and(is_of_file)
             }
-            // A node that only waits for work leaves nothing to recover.
+            // Most is left to recover when a node has just claimed work, or is in the middle of it.
             SweptFaultKind::RestartError => {
                 let inputs = self.observed.inputs;
                 let has_begun =
                     inputs.current(point.at_ns).is_some() || inputs.current(Nanos::MAX).is_none();
-                changes
-                    && has_begun
-                    && !self.survey.asks_for_work(self.step)
-                    && of_role().count() == 0
+                let leaves_work = if self.survey.claims_work(&self.step.role) {
+                    self.step.is_input
+                } else if self.survey.calls_third_party(&self.step.role) {
+                    host_of(point).is_some_and(|host| roles.is_stand_in(roles.role(host)))
+                } else {
+                    !self.step.is_input && !self.step.is_poll
+                };
+                changes && has_begun && leaves_work && of_role().count() == 0
             }
             _ => changes,
         }

@@ -2,7 +2,7 @@
 
 use super::choice::Circumstances;
 use super::fault::{FaultForm, SweepScope, SweptFault, SweptFaultKind};
-use super::impact::{CallImpact, READS, host_of, is_lock};
+use super::impact::{CallImpact, READS, changes_something, host_of, is_lock};
 use super::place::place_of;
 use aftermath_application::targets::inputs::RelatedInputs;
 use aftermath_application::targets::late::LoadTiming;
@@ -303,12 +303,23 @@ impl<'a> PointSurvey<'a> {
         impact
     }
 
-    /// Whether a step is a request whose reply may bring the next piece of work.
-    pub fn asks_for_work(&self, step: &Step) -> bool {
-        let brings_work = |reply: &usize| {
-            self.steps.step_of(*reply).is_some_and(|it| self.steps.list[it].is_input)
-        };
-        step.is_poll || step.replies.iter().any(brings_work)
+    /// Whether a role gets its work as the reply to a request that changes something, as `BLMOVE` does.
+    pub fn claims_work(&self, role: &str) -> bool {
+        let inputs = self.steps.list.iter().filter(|step| step.role == role && step.is_input);
+        inputs.flat_map(|step| &step.points).any(|index| {
+            let reply = &self.steps.points[*index];
+            let Action::Reply(request, _) = &reply.action else { return false };
+            changes_something(&Point { action: Action::Send(request.clone()), ..reply.clone() })
+        })
+    }
+
+    /// Whether a role calls a stand-in.
+    pub fn calls_third_party(&self, role: &str) -> bool {
+        let roles = self.observed.roles;
+        let own = self.steps.list.iter().filter(|step| step.role == role);
+        let mut servers =
+            own.filter_map(|step| server_of(&self.steps.points[*step.points.first()?]));
+        servers.any(|server| roles.is_stand_in(roles.role(server)))
     }
 
     /// The forms in which a kind of fault is tried at a point.
