@@ -127,8 +127,9 @@ impl CaseSweepPlan {
                     let every_point = scope.every_point;
                     let faults =
                         LongFaults { observed, survey: &survey, step, earlier, every_point };
-                    let own = faults.trials(kind);
+                    let mut own = faults.trials(kind);
                     if !own.is_empty() {
+                        own.retain(|_| is_asked);
                         self.enter(step, count, kind, own.len() as u64);
                     }
                     trials.extend(own.into_iter().map(|trial| SweptFault { timing, ..trial }));
