@@ -17,6 +17,7 @@ use super::survey::{ObservedRun, PointSurvey};
 use aftermath_core::points::{Action, Point};
 use aftermath_judge::steps::Step;
 use aftermath_systems::protocol::Nanos;
+use std::collections::BTreeSet;
 
 /// An input gets a fault at no more than so many calls with one name.
 const CALLS_MAX: usize = 3;
@@ -33,6 +34,11 @@ pub struct LongFaults<'a> {
 
 impl LongFaults<'_> {
     pub fn trials(&self, kind: SweptFaultKind) -> Vec<SweptFault> {
+        let Step { role, name, .. } = self.step;
+        let is_of_step = |it: &&SweptFault| (it.kind, &it.role, &it.step) == (kind, role, name);
+        if !self.every_point && self.earlier.iter().any(is_of_step) {
+            return Vec::new();
+        }
         let mut chosen = self.survey.candidates(self.step, kind);
         let first = chosen.first().copied();
         if !self.every_point || kind == SweptFaultKind::RestartError {
@@ -40,6 +46,9 @@ impl LongFaults<'_> {
             chosen.retain(|index| self.is_telling(kind, *index));
             let input = chosen.first().map(|index| input_of(*index));
             chosen.retain(|index| Some(input_of(*index)) == input);
+            // The turns of a loop follow the same step.
+            let mut seen = BTreeSet::new();
+            chosen.retain(|index| seen.insert(self.survey.previous(*index).map(Point::name)));
             chosen.truncate(if kind == SweptFaultKind::RestartError { 1 } else { CALLS_MAX });
         }
         let mut trials = self.survey.trials(self.step, kind, &chosen);

@@ -168,7 +168,7 @@ impl<'a> PointSurvey<'a> {
     }
 
     /// The point that the same node passed before this one.
-    fn previous(&self, index: usize) -> Option<&Point> {
+    pub fn previous(&self, index: usize) -> Option<&Point> {
         let points = self.steps.points;
         points[..index].iter().rfind(|earlier| earlier.node == points[index].node)
     }
