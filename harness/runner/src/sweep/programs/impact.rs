@@ -81,6 +81,29 @@ impl CallImpact {
     }
 }
 
+/// Whether a crash after a point probably leaves a change behind. A reply counts as its request.
+pub fn lasts(points: &[Point], index: usize, roles: &Roles) -> bool {
+    let point = &points[index];
+    let is_own = |it: &&Point| it.node == point.node && host_of(it) == host_of(point);
+    if let Action::Reply(message, _) = &point.action {
+        let request = Action::Send(message.clone());
+        let request = points[..index].iter().rposition(|it| is_own(&it) && it.action == request);
+        return request.is_some_and(|request| lasts(points, request, roles));
+    }
+    if commands(point).all(is_commit) && commands(point).next().is_some() {
+        let earlier = points[..index].iter().filter(is_own).rev();
+        let ends_transaction =
+            |it: &Point| commands(it).any(|it| is_commit(it) || it == "ROLLBACK");
+        return earlier.take_while(|it| !ends_transaction(it)).any(changes_something);
+    }
+    CallImpact::of(points, index, roles) <= CallImpact::Changes
+}
+
+/// Whether a point only prepares a connection that is open, or a transaction.
+pub fn only_prepares(point: &Point) -> bool {
+    point.sends_only(&SETTINGS) && !point.sends_only(&["connect"])
+}
+
 /// Whether a call probably changes something that outlives its connection.
 pub fn changes_something(point: &Point) -> bool {
     // `SET` without a key is that of SQL. A whole `MULTI` block changes what its commands change.

@@ -9,14 +9,13 @@
 //! | `outage` | at the first call of a role to each server, at each call that changes something, and once for each database or broker while all is idle |
 //! | `slow-call` | at each call that changes something, and at the first of several changes to files |
 //! | `long-crash` | after each call that changes something, and after the last of several changes to files |
-//! | `restart-error` | after one crash of each role; `recovery` then plans the calls that fail |
+//! | `restart-error` | after the first change of each role; `recovery` then plans the calls that fail |
 
 use super::fault::{FaultForm, SweptFault, SweptFaultKind};
 use super::impact::{CallImpact, host_of};
 use super::survey::{ObservedRun, PointSurvey};
 use aftermath_core::points::{Action, Point};
 use aftermath_judge::steps::Step;
-use aftermath_systems::protocol::Nanos;
 use std::collections::BTreeSet;
 
 /// An input gets a fault at no more than so many calls with one name.
@@ -49,7 +48,7 @@ impl LongFaults<'_> {
             // The turns of a loop follow the same step.
             let mut seen = BTreeSet::new();
             chosen.retain(|index| seen.insert(self.survey.previous(*index).map(Point::name)));
-            chosen.truncate(if kind == SweptFaultKind::RestartError { 1 } else { CALLS_MAX });
+            chosen.truncate(CALLS_MAX);
         }
         let mut trials = self.survey.trials(self.step, kind, &chosen);
         if let Some(index) = first.filter(|index| self.needs_idle_restart(kind, *index)) {
@@ -63,7 +62,7 @@ impl LongFaults<'_> {
     }
 
     fn is_telling(&self, kind: SweptFaultKind, index: usize) -> bool {
-        let (points, roles) = (&self.observed.points.list, self.observed.roles);
+        let points = &self.observed.points.list;
         let point = &points[index];
         let changes = self.survey.impact(self.step, kind, index) <= CallImpact::Changes;
         let is_own = |other: &&Point| other.node == point.node;
@@ -82,19 +81,9 @@ impl LongFaults<'_> {
             SweptFaultKind::LongCrash if is_of_file(point) => {
                 changes && !points[index + 1..].iter().find(is_own).is_some_and(is_of_file)
             }
-            // Most is left to recover when a node has just claimed work, or is in the middle of it.
+            // Most is left to recover when a node has just claimed work.
             SweptFaultKind::RestartError => {
-                let inputs = self.observed.inputs;
-                let has_begun =
-                    inputs.current(point.at_ns).is_some() || inputs.current(Nanos::MAX).is_none();
-                let leaves_work = if self.survey.claims_work(&self.step.role) {
-                    self.step.is_input
-                } else if self.survey.calls_third_party(&self.step.role) {
-                    host_of(point).is_some_and(|host| roles.is_stand_in(roles.role(host)))
-                } else {
-                    !self.step.is_input && !self.step.is_poll
-                };
-                changes && has_begun && leaves_work && of_role().count() == 0
+                of_role().count() == 0 && self.survey.first_change(&self.step.role) == Some(index)
             }
             _ => changes,
         }

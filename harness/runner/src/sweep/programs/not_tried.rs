@@ -68,7 +68,8 @@ pub fn without_steps(steps: &[PlannedStep], scope: &SweepScope, roles: &Roles) -
         SweptFaultKind::Overlap => Some("it needs [inputs]"),
         _ if kind.is_long() && !roles.is_application => Some("it needs [inputs]"),
         SweptFaultKind::Outage => Some("no step calls a server"),
-        SweptFaultKind::SlowCall | SweptFaultKind::LongCrash | SweptFaultKind::RestartError => {
+        SweptFaultKind::SlowCall => Some("no step that changes something can be held up"),
+        SweptFaultKind::LongCrash | SweptFaultKind::RestartError => {
             Some("no step changes anything")
         }
         SweptFaultKind::Crash

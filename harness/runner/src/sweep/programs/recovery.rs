@@ -5,9 +5,10 @@
 //! code that runs only after a restart.
 
 use super::fault::{SweepScope, SweptFault, SweptFaultKind};
+use super::impact::only_prepares;
 use super::plan::CaseSweepPlan;
 use super::survey::{ObservedRun, PointSurvey};
-use aftermath_core::points::{Point, Points};
+use aftermath_core::points::{Action, Point, Points};
 use aftermath_judge::steps::is_work;
 use aftermath_judge::steps::{Steps, WAIT_NS};
 use std::collections::BTreeSet;
@@ -44,17 +45,19 @@ impl<'a> RecoveryRun<'a> {
         self.later().any(|(_, point)| self.is_usual_step_of_failed_node(point))
     }
 
-    /// The second faults of `restart-error`: a lost request at each step of the failed node that comes
-    /// before its first input, or that it never makes without faults.
+    /// The second faults of `restart-error`: a lost request at each step of the failed node's recovery.
+    /// Its usual steps count only until it is sent new work. A reply does not end them, since a recovery
+    /// may read and change its tables with the usual statements. The loss of a `BEGIN` or a ping is much
+    /// like that of the request after it.
     pub fn failed_calls(&self, scope: &SweepScope) -> Vec<SweptFault> {
-        let is_input =
-            |index| self.steps.step_of(index).is_some_and(|it| self.steps.list[it].is_input);
         let mut own = self.later().filter(|(_, point)| point.node == self.first.node);
-        let input_ns = own.find(|(index, _)| is_input(*index)).map(|(_, point)| point.at_ns);
+        let input = own.find(|(_, point)| matches!(point.action, Action::Receive(_)));
+        let input_ns = input.map(|(_, point)| point.at_ns);
         let mut trials = self.trials(scope, &[SweptFaultKind::LostRequest].into());
         trials.retain(|SweptFault { point, rank, .. }| {
             let is_early = input_ns.is_none_or(|input_ns| point.at_ns < input_ns);
-            *rank == 0 && point.node == self.first.node && (is_early || !self.plan.knows(point))
+            let is_of_restart = is_early || !self.plan.knows(point);
+            *rank == 0 && point.node == self.first.node && is_of_restart && !only_prepares(point)
         });
         trials.sort_by_key(|trial| trial.impact);
         trials

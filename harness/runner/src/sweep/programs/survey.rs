@@ -2,7 +2,7 @@
 
 use super::choice::Circumstances;
 use super::fault::{FaultForm, SweepScope, SweptFault, SweptFaultKind};
-use super::impact::{CallImpact, READS, changes_something, host_of, is_lock};
+use super::impact::{CallImpact, READS, host_of, is_lock, lasts};
 use super::place::place_of;
 use aftermath_application::targets::inputs::RelatedInputs;
 use aftermath_application::targets::late::LoadTiming;
@@ -303,23 +303,20 @@ impl<'a> PointSurvey<'a> {
         impact
     }
 
-    /// Whether a role gets its work as the reply to a request that changes something, as `BLMOVE` does.
-    pub fn claims_work(&self, role: &str) -> bool {
-        let inputs = self.steps.list.iter().filter(|step| step.role == role && step.is_input);
-        inputs.flat_map(|step| &step.points).any(|index| {
-            let reply = &self.steps.points[*index];
-            let Action::Reply(request, _) = &reply.action else { return false };
-            changes_something(&Point { action: Action::Send(request.clone()), ..reply.clone() })
-        })
-    }
-
-    /// Whether a role calls a stand-in.
-    pub fn calls_third_party(&self, role: &str) -> bool {
-        let roles = self.observed.roles;
-        let own = self.steps.list.iter().filter(|step| step.role == role);
-        let mut servers =
-            own.filter_map(|step| server_of(&self.steps.points[*step.points.first()?]));
-        servers.any(|server| roles.is_stand_in(roles.role(server)))
+    /// The first point at which a role changes something for good, once it has an input. That is usually
+    /// where it claims the work, as with `BLMOVE` or a commit that marks a job as running.
+    pub fn first_change(&self, role: &str) -> Option<usize> {
+        let ObservedRun { roles, inputs, .. } = self.observed;
+        let Steps { points, list, .. } = self.steps;
+        let has_inputs = inputs.current(Nanos::MAX).is_some();
+        let own = list.iter().filter(|step| step.role == role);
+        let mut own = Vec::from_iter(own.flat_map(|step| {
+            self.in_scope(&step.points).into_iter().map(|index| (index, step.is_input))
+        }));
+        own.retain(|(index, _)| !has_inputs || inputs.current(points[*index].at_ns).is_some());
+        own.sort_unstable();
+        let start = own.iter().position(|(_, is_input)| *is_input).unwrap_or(0);
+        own[start..].iter().map(|(index, _)| *index).find(|index| lasts(points, *index, roles))
     }
 
     /// The forms in which a kind of fault is tried at a point.
