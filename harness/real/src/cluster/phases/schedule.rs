@@ -237,6 +237,8 @@ fn window_end_ns(fault: &HostFault) -> Option<u64> {
 /// any moment, so only the simulator can say that none has.
 fn outlast_chains(schedule: &Schedule) {
     let run = schedule.run;
+    let begun = Instant::now();
+    let after = Duration::from_nanos(run.plan.workload.after_ns);
     loop {
         let chains = schedule.finished_chains.load(Ordering::SeqCst);
         if chains > 0 {
@@ -246,6 +248,7 @@ fn outlast_chains(schedule: &Schedule) {
         if Order::EndLoad(chains).give() == 1 {
             return;
         }
-        thread::sleep(HALT);
+        // Frequent polls would be most of the cost of a fault that lasts for minutes.
+        thread::sleep(HALT.max((begun.elapsed() / 100).min(after)));
     }
 }

@@ -102,11 +102,12 @@ impl Sender {
 
     /// Waits until no messages overlap, and then claims this one unless something is in the way.
     fn take_turn(&self, message: usize) -> Turn {
+        let begun = Instant::now();
         loop {
             let mut turns = self.progress.turns.lock();
             if turns.is_overlapping {
                 drop(turns);
-                sleep(RETRY);
+                sleep(RETRY.max(begun.elapsed() / 100));
             } else if let Some(end) = turns.overlap_end.take() {
                 return Turn::AfterOverlap(end);
             } else if turns.begun.insert(message) {
