@@ -89,8 +89,13 @@ impl Network {
         let names = Arc::new(Names::new(&names)?);
         let mut wire = Wire::new(0, draw);
         wire.backs_off = true;
+        let kernel = |host| {
+            let kernel = Kernel::new(host, names.clone());
+            kernel.stack().tcp.is_patient = true;
+            kernel
+        };
         Ok(Network {
-            kernels: (0..addresses.len()).map(|host| Kernel::new(host, names.clone())).collect(),
+            kernels: (0..addresses.len()).map(kernel).collect(),
             names,
             plugged: BTreeSet::new(),
             wire,

@@ -17,6 +17,8 @@ use tokio::io::ReadBuf;
 pub(crate) const PROBE_AFTER: u64 = 1_000;
 /// It gives up after so many ms without progress, unless it has a user timeout.
 const TIMEOUT: u64 = 120_000;
+/// The same on Linux, once the connection is established.
+const LINUX_TIMEOUT: u64 = 924_600;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum State {
@@ -53,6 +55,8 @@ pub(crate) struct Connection {
     /// The time of its earliest entry among the timers of the host.
     timer: Option<u64>,
     options: TcpOptions,
+    /// Whether it waits for acknowledgements for as long as Linux does.
+    pub(super) is_patient: bool,
 }
 
 /// The state of a connection as `poll` reports it.
@@ -231,6 +235,7 @@ impl Connection {
             probes: 0,
             timer: None,
             options: TcpOptions::default(),
+            is_patient: false,
         }
     }
 
@@ -374,7 +379,9 @@ impl Connection {
     }
 
     fn timeout_at(&self) -> Option<u64> {
-        Some(self.waits_since? + self.options.user_timeout.unwrap_or(TIMEOUT))
+        let is_long = self.is_patient && self.state == State::Established;
+        let usual = if is_long { LINUX_TIMEOUT } else { TIMEOUT };
+        Some(self.waits_since? + self.options.user_timeout.unwrap_or(usual))
     }
 
     fn probe(&mut self) {

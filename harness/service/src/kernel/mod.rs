@@ -100,7 +100,7 @@ impl Kernel {
     pub fn lose_power(&mut self) {
         self.end_process();
         let mut stack = self.stack();
-        stack.tcp = Tcp::default();
+        stack.tcp.clear();
         stack.leaving.clear();
     }
 }

@@ -17,9 +17,16 @@ pub(crate) struct Tcp {
     touched: Vec<EndId>,
     /// When connections may have to probe their peers, earliest first.
     timers: BinaryHeap<Reverse<(u64, EndId)>>,
+    /// Whether its connections wait for acknowledgements for as long as those of Linux do.
+    pub is_patient: bool,
 }
 
 impl Tcp {
+    /// Forgets all connections and listeners.
+    pub(super) fn clear(&mut self) {
+        *self = Tcp { is_patient: self.is_patient, ..Tcp::default() };
+    }
+
     /// The ms of its next timer, if it has one.
     pub fn next_timer(&self) -> Option<u64> {
         self.timers.peek().map(|Reverse((at, _))| *at)
@@ -39,7 +46,8 @@ impl Tcp {
         Ok(())
     }
 
-    fn add(&mut self, connection: Connection) {
+    fn add(&mut self, mut connection: Connection) {
+        connection.is_patient = self.is_patient;
         self.touched.push(connection.id);
         self.connections.insert(connection.id, Box::new(connection));
     }

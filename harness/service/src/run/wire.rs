@@ -18,8 +18,15 @@ use std::collections::{BTreeMap, BTreeSet};
 /// After so many ms without an answer, TCP sends a packet again.
 const REPEATED_AFTER: u64 = 200;
 
-/// The age of a segment at its next retransmission, if each timeout is twice the last.
+/// The longest timeout of Linux, ms, and the age from which a segment gets it.
+const REPEATED_AFTER_MAX: u64 = 120_000;
+const DOUBLES_UNTIL: u64 = 1_023 * REPEATED_AFTER;
+
+/// The age of a segment at its next retransmission, if each timeout is twice the last up to that limit.
 fn retransmission(age: u64) -> u64 {
+    if age > DOUBLES_UNTIL {
+        return DOUBLES_UNTIL + (age - DOUBLES_UNTIL).next_multiple_of(REPEATED_AFTER_MAX);
+    }
     ((age.div_ceil(REPEATED_AFTER) + 1).next_power_of_two() - 1) * REPEATED_AFTER
 }
 
@@ -385,7 +392,7 @@ impl Wire {
 mod tests {
     #[test]
     fn retransmissions_back_off() {
-        let ages = [1, 200, 201, 5_000, 30_000].map(super::retransmission);
-        assert_eq!(ages, [200, 200, 600, 6_200, 51_000]);
+        let ages = [1, 200, 201, 5_000, 30_000, 180_000, 400_000].map(super::retransmission);
+        assert_eq!(ages, [200, 200, 600, 6_200, 51_000, 204_600, 444_600]);
     }
 }
