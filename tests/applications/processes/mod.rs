@@ -7,6 +7,8 @@
 //! | `consumer` | redeliveries, downtime, the order of starts, and secrets |
 //! | `races` | requests that overlap |
 //! | `production` | calls that fail, deploys, late steps, and slow or dead programs |
+//! | `long_faults` | outages, restarts of servers, and work that is given up |
+//! | `schedulers` | periodic jobs |
 //! | `refusals` | inputs that are refused after a crash |
 //! | `resends` | how long a run waits for a total that a resent input may have changed |
 //! | `flows` | inputs with a login and several requests, and those that append to a file |
@@ -32,6 +34,7 @@ mod flows;
 mod images;
 mod known_findings;
 mod ledger;
+mod long_faults;
 mod machine;
 mod merging;
 mod migrations;
@@ -49,6 +52,7 @@ mod resends;
 mod resuming;
 #[cfg(feature = "saved-runs")]
 mod saved_runs;
+mod schedulers;
 mod source_lines;
 mod template;
 mod third_parties;

@@ -114,7 +114,7 @@ fn mistakes_in_the_order_of_roles() {
 #[test]
 fn missing_and_misplaced_tables() {
     assert_eq!(spec(&format!("{NODES}{INPUT}")).application.unwrap().outputs, []);
-    rejects(&format!("{NODES}{OUTPUT}"), "[outputs.payments]", "needs at least one input");
+    rejects(&format!("{NODES}[inputs]\n{OUTPUT}"), "[inputs]", "needs at least one input");
     rejects(&shop().replace("[inputs.", "[input."), "[input.orders]", "write [inputs.NAME]");
     rejects(&shop().replace("[outputs.", "[output."), "[output.", "did you mean `outputs`?");
     rejects(&shop().replace("[inputs.orders]", "[inputs]"), "stream =", "needs a name");

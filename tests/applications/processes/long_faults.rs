@@ -1,0 +1,111 @@
+//! Outages of minutes, restarts of servers, calls that fail in a restart, and work that is given up.
+
+use super::project::Project;
+use aftermath_record::record::Record;
+
+const DEAD_LETTERS: &str = "outputs.dead = { keys = 'dead', given_up = true }";
+
+fn worker(design: &str, lines: &str) -> Project {
+    let scenario = format!(
+        r#"
+drain_within = "3s"
+vars.DESIGN = "{design}"
+servers.queue = {{ use = "redis", settings = {{ hz = 1 }} }}
+servers.mail = "http"
+nodes = [{{ role = "worker", start = 'exec /usr/bin/python3 -S "$HERE/receipts.py"' }}]
+inputs.jobs = {{ list = "jobs", body = "{{id}}", count = 3 }}
+outputs.mails = {{ calls = "POST /mails", key = ["job"], guarantee = "at-least-once" }}
+{lines}"#
+    );
+    Project::of_program("receipts.py", &scenario)
+}
+
+/// What a sweep has printed, as one line.
+fn sweep(project: &Project, options: &[&str], exit_code: i32) -> String {
+    let ran = project.aftermath(&[&["sweep", "app.toml"], options].concat()).exits(exit_code);
+    Vec::from_iter(ran.stdout.split_whitespace()).join(" ")
+}
+
+fn sweep_mail_outage(project: &Project, exit_code: i32) -> String {
+    sweep(project, &["--faults", "outage", "--step", "POST /mails"], exit_code)
+}
+
+/// The kinds of anomaly in the last run, with their counts.
+fn anomalies(project: &Project) -> Vec<(String, u64)> {
+    let Record { history, .. } = project.records().pop().unwrap();
+    history.unwrap().anomalies.into_iter().map(|it| (it.kind, it.count)).collect()
+}
+
+#[test]
+#[ignore = "gate"]
+fn three_attempts_survive_an_error_and_no_outage() {
+    let project = worker("drops", "");
+    sweep(&project, &["--faults", "error-reply"], 0);
+    let printed = sweep_mail_outage(&project, 1);
+    assert!(printed.contains("and to all calls for 180 s: 2 rows of mails lost"), "{printed}");
+}
+
+#[test]
+#[ignore = "gate"]
+fn a_retry_after_an_hour_is_late_and_not_lost() {
+    let project = worker("hourly", "");
+    sweep_mail_outage(&project, 0);
+    assert_eq!(anomalies(&project), []);
+}
+
+#[test]
+#[ignore = "gate"]
+fn dead_letters_are_reported_as_given_up_until_an_output_allows_them() {
+    let printed = sweep_mail_outage(&worker("dead-letters", ""), 3);
+    assert!(printed.contains("work given up (2 items in the list `dead`)"), "{printed}");
+    assert!(printed.contains("given_up = true"), "{printed}");
+    for design in ["dead-letters", "dead-tickets"] {
+        let project = worker(design, DEAD_LETTERS);
+        sweep_mail_outage(&project, 0);
+        assert_eq!(anomalies(&project), [("given-up".to_string(), 2)], "{design}");
+    }
+}
+
+#[test]
+#[ignore = "gate"]
+fn dead_letters_excuse_no_input_that_they_do_not_account_for() {
+    for (design, lost) in [("dead-first", 1), ("one-ticket", 2)] {
+        let project = worker(design, DEAD_LETTERS);
+        sweep_mail_outage(&project, 1);
+        assert!(anomalies(&project).contains(&("lost".to_string(), lost)), "{design}");
+    }
+}
+
+#[test]
+#[ignore = "gate"]
+fn an_output_of_dead_letters_leaves_the_discovery_on() {
+    let project = worker("dead-letters", DEAD_LETTERS);
+    project.edit("app.toml", "outputs.mails =", "# outputs.mails =");
+    sweep_mail_outage(&project, 0);
+    assert_eq!(anomalies(&project), [("given-up".to_string(), 2)]);
+}
+
+#[test]
+#[ignore = "gate"]
+fn a_restart_of_an_idle_server_finds_a_script_that_is_not_loaded_again() {
+    let printed = sweep(&worker("keeps-script", ""), &["--faults", "outage"], 3);
+    assert!(printed.contains("1 item in the list `active`"), "{printed}");
+    sweep(&worker("patient", ""), &["--faults", "outage,long-crash,restart-error"], 0);
+}
+
+#[test]
+#[ignore = "gate"]
+fn a_call_that_fails_in_a_restart_leaves_a_job_behind() {
+    let printed = sweep(&worker("skips-recovery", ""), &["--faults", "restart-error"], 3);
+    assert!(printed.contains("then lost the request LMOVE active"), "{printed}");
+}
+
+#[test]
+#[ignore = "gate"]
+fn a_loss_by_the_settings_of_a_server_is_reported_as_that() {
+    let project = worker("patient", "");
+    project.edit("app.toml", "hz = 1", "hz = 1, appendonly = 'no', save = ''");
+    project.edit("app.toml", "count = 3", "count = 3, every = '1ms'");
+    let printed = sweep(&project, &["--faults", "outage", "--step", "EVALSHA"], 1);
+    assert!(printed.contains("by its own settings, queue1 saved nothing"), "{printed}");
+}
