@@ -20,6 +20,7 @@ from pathlib import Path
 
 import crashes
 import errors
+import outages
 import races
 import stops
 from case import Case
@@ -29,6 +30,7 @@ KINDS = {
     "errors": errors.generate,
     "stops": stops.generate,
     "crashes": crashes.generate,
+    "outages": outages.generate,
 }
 
 VERDICTS = {0: "held", 1: "broken", 3: "inconclusive"}
@@ -55,7 +57,8 @@ def statuses_by_fault(records: Path) -> dict[str, set[str]]:
     for line in records.read_text().splitlines():
         record = json.loads(line)
         steps = record["history"].get("steps", {})
-        for trial in steps.get("trial", []) + steps.get("stands_for", []):
+        # The call that fails during a restart belongs to the fault that has caused the restart.
+        for trial in steps.get("trial", [])[:1] + steps.get("stands_for", []):
             statuses[trial["fault"]].add(record["status"])
     return statuses
 

@@ -1,4 +1,4 @@
-"""Just enough HTTP and Redis. Each call has a connection of its own, and none is retried."""
+"""Just enough HTTP and Redis. No call is retried, and only `Redis` keeps its connection."""
 
 import json
 import socket
@@ -43,3 +43,20 @@ def redis(*words: object) -> str | None:
     if not reply:
         raise ConnectionResetError
     return None if reply[1:3] == "-1" else reply.splitlines()[-1]
+
+
+class Redis:
+    """One connection to Redis, for commands whose replies are a number or one line of text."""
+
+    def __init__(self) -> None:
+        self.peer = socket.create_connection(("queue", 6379))
+
+    def __call__(self, *words: object) -> str | int | None:
+        parts = [f"${len(str(word))}\r\n{word}\r\n" for word in words]
+        self.peer.sendall(f"*{len(words)}\r\n{''.join(parts)}".encode())
+        reply = self.peer.recv(65536).decode()
+        if reply[:1] in ("", "-"):
+            raise ConnectionResetError(reply)
+        if reply[0] == ":":
+            return int(reply[1:])
+        return None if reply[1:3] == "-1" else reply.splitlines()[-1]
