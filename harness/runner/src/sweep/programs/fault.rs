@@ -48,7 +48,7 @@ impl SweptFaultKind {
 
     /// Whether a sweep without `--faults` has it.
     pub fn is_default(self) -> bool {
-        !matches!(self, SweptFaultKind::MachineLoss | SweptFaultKind::Pause) && !self.is_long()
+        !matches!(self, SweptFaultKind::MachineLoss | SweptFaultKind::Pause)
     }
 
     /// Whether it is one of the faults of [`long`](super::long).
