@@ -11,8 +11,8 @@ class Example:
     scenario: str
     buggy_case: str
     correct_case: str
-    # The output that the bug damages, and the kind of anomaly.
-    anomaly: tuple[str, str]
+    # The output that the bug damages, and the kind of anomaly. Work that is stuck has none.
+    anomaly: tuple[str, str] | None
     # The cells of the buggy case's table, as a step and a fault, that must break and that must hold.
     broken: list[tuple[str, str]]
     held: list[tuple[str, str]]
@@ -69,6 +69,25 @@ EXAMPLES = {
         options=("--case", "key after commit", "--case", "key in transaction"),
         broken_by_own_fault=("asynchronous commit", ("reservations", "lost")),
     ),
+    "dbos": Example(
+        "dbos.toml",
+        buggy_case="2.23.0",
+        correct_case="2.26.0",
+        anomaly=None,
+        broken=[("UPDATE dbos.workflow_status to db1", "lost-request")],
+        held=[("POST /charges to bank1", "lost-request")],
+        options=("--role", "worker", "--step", "COMMIT", "--faults", "restart-error"),
+    ),
+    "rq-scheduler": Example(
+        "reports.toml",
+        buggy_case="no id",
+        correct_case="fixed id",
+        anomaly=("reports", "duplicated"),
+        broken=[("ZADD rq:scheduler:scheduled_jobs to broker1", "process-crash")],
+        # The job is in no schedule at that moment, so the restart only puts it back.
+        held=[("ZREM rq:scheduler:scheduled_jobs to broker1", "process-crash")],
+        options=("--role", "scheduler", "--step", "scheduled_jobs", "--faults", "process-crash"),
+    ),
 }
 
 
@@ -94,12 +113,18 @@ def statuses(runs):
 
 def check(example, out):
     buggy = runs_by_cell(out, example.buggy_case)
+    correct = runs_by_cell(out, example.correct_case)
     for cell in example.broken:
+        if example.anomaly is None:
+            reasons = [reason for record in buggy[cell] for reason in record["reasons"]]
+            assert "work is stuck" in str(reasons), f"{out}: {cell} is not stuck: {reasons}"
+            assert cell in correct, f"{out}: the correct case was not tried at {cell}"
+            continue
         assert "broken" in statuses(buggy[cell]), f"{out}: {cell} is not broken"
         assert violations(buggy[cell]) == {example.anomaly}, f"{out}: {cell}: {violations(buggy[cell])}"
     for cell in example.held:
         assert statuses(buggy[cell]) == {"held"}, f"{out}: {cell} has not held"
-    for cell, runs in runs_by_cell(out, example.correct_case).items():
+    for cell, runs in correct.items():
         assert statuses(runs) == {"held"}, f"{out}: the correct case has not held at {cell}"
 
 
@@ -115,7 +140,8 @@ def check_own_fault(example, scenario, out):
 if __name__ == "__main__":
     for name, example in chosen(EXAMPLES):
         scenario = ROOT / "scenarios/applications" / name / example.scenario
-        print(aftermath(OUT / name, "sweep", scenario, *example.options, codes=(1,)), flush=True)
+        codes = (1,) if example.anomaly else (3,)
+        print(aftermath(OUT / name, "sweep", scenario, *example.options, codes=codes), flush=True)
         check(example, OUT / name)
         if example.broken_by_own_fault:
             check_own_fault(example, scenario, OUT / f"{name}-own-fault")
