@@ -239,10 +239,13 @@ pub fn forgetful_server(
         (spec.deterministic && restarts && !is_stand_in && !has_saved).then(|| {
             [
                 format!(
-                    "by its own settings, {name} saved nothing to its disk, so its restart dropped \
-                     what it held"
+                    "{name} had saved nothing to its disk since the first input, so its restart \
+                     dropped whatever it had been given"
                 ),
-                format!("to keep that data, turn on the persistence of the server `{}`", role.name),
+                format!(
+                    "if it must keep data, turn on persistence in the settings of `{}`",
+                    role.name
+                ),
             ]
         })
     })
