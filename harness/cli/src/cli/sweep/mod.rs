@@ -84,9 +84,6 @@ pub fn sweep(args: &SweepArgs, registry: &Registry) -> Result<Exit, UsageError> 
     if !args.second && !args.first_faults.is_empty() {
         return Err(wrong("--first-faults needs --second; for single failures, use --faults"));
     }
-    if !args.second && args.pairs.is_some() {
-        complain("warning: --pairs has no effect without --second\n");
-    }
     let mut scenarios = load(std::slice::from_ref(&args.scenario), &args.cases.names, registry)?;
     set_mode(&mut scenarios, args.deterministic)?;
     set_demand(&mut scenarios, &args.demand);
@@ -99,6 +96,11 @@ pub fn sweep(args: &SweepArgs, registry: &Registry) -> Result<Exit, UsageError> 
         cases: CaseFilter::new(&scenarios, &args.cases.names)?,
         seed: args.seed.unwrap_or(scenario.seeds.start),
     };
+    // An application also has the pairs of `restart-error`.
+    let mut clusters = scenario.every_case().filter_map(|case| case.cluster());
+    if !args.second && args.pairs.is_some() && clusters.all(|it| it.application.is_none()) {
+        complain("warning: --pairs has no effect without --second\n");
+    }
     let is_of_strategies = scenario.services.is_empty();
     let is_of_cluster = scenario.every_case().any(|case| case.cluster().is_some());
     if !is_of_cluster && let Some(option) = option_of_clusters(args) {

@@ -252,6 +252,12 @@ impl<'a> CaseSweep<'a> {
             if tried.misses_recovery {
                 history.notes.push(LATE_RECOVERY.to_string());
             }
+            if matches!(trials, [only] if only.kind == SweptFaultKind::RestartError)
+                && tried.record.status == Status::Held
+                && tried.seconds.is_empty()
+            {
+                history.notes.push(NO_FAILED_CALL.to_string());
+            }
             describe(&mut history.steps, trials, &secrets);
             if let [trial @ SweptFault { form: FaultForm::Idle, .. }] = trials {
                 history.steps.faults.extend(idle_restart(trial, &run, &secrets));
@@ -392,6 +398,9 @@ const NOT_REPEATED: &str = "the run differed from the one that it was planned fr
     fault came, so the programs do not repeat exactly, and a replay may differ too";
 
 /// The note of a trial whose recovery has outlasted the longest load.
+const NO_FAILED_CALL: &str =
+    "restart-error was only a crash, since the node made no call of a recovery that could fail";
+
 const LATE_RECOVERY: &str = "the node was still recovering, or still making new steps, when the \
     load ended, so no second fault tried that part of the recovery; raise `workload.after`";
 
