@@ -33,6 +33,7 @@ fn no_guarantee_allows_a_schedule_that_stops_or_doubles() {
     let stopped = scheduler("schedules-last", "guarantee = 'at-most-once'");
     let printed = sweep(&stopped, "process-crash", 1);
     assert!(printed.contains("the schedule has stopped: ticks had 0 rows"), "{printed}");
+    sweep(&scheduler("bursts", "guarantee = 'at-least-once'"), "process-crash", 1);
     let doubled = scheduler("adds-at-start", "guarantee = 'at-least-once'");
     let printed = sweep(&doubled, "process-crash", 1);
     assert!(printed.contains("the schedule has doubled: ticks had 12 rows"), "{printed}");

@@ -63,8 +63,8 @@ impl OutputSchedule {
         let too_few = |what: String| {
             format!(
                 "the output `{}` has too few rows{what} to show a schedule within {} without faults; \
-                 add [inputs] if the application needs any, or raise `drain_within` beyond the \
-                 period of its slowest job{}",
+                 add [inputs] if the application needs any, or raise `drain_within` to three \
+                 periods of its slowest job{}",
                 output.name,
                 time(watched_ns as f64),
                 run.application.log_endings

@@ -57,6 +57,13 @@ pub fn judge(
                 judged.doubt =
                     Some(format!("the output `{name}` could not be read at the end: {why}"));
             }
+            (None, Some(_)) if output.rows.is_some() => {
+                let name = &output.name;
+                judged.doubt = Some(format!(
+                    "the output `{name}` states its `rows`, which the ticks of a periodic job cannot \
+                     be checked against; remove them, or add [inputs]"
+                ));
+            }
             (None, Some(Err(why))) => judged.doubt = Some(why.clone()),
             (None, Some(Ok(schedule))) => {
                 let normal = &expectation.plain.application.outputs[number];
@@ -123,7 +130,7 @@ impl OutputTicks<'_> {
         for ticks in &jobs {
             let rows = |count: u64| vec![ticks.name(); count as usize];
             match ticks.pace() {
-                Pace::Stopped => lost.extend(rows(ticks.missed(self.end_ns))),
+                Pace::Stopped => lost.extend(rows(ticks.missed(self.end_ns).max(1))),
                 Pace::Doubled => doubled.extend(rows(ticks.surplus().max(1))),
                 Pace::Slower | Pace::Faster => {
                     judged.doubt =
@@ -179,8 +186,11 @@ impl OutputTicks<'_> {
     fn why_incomparable(&self, jobs: &[JobTicks], unknown: Option<&Row>) -> Option<String> {
         let advice = "if a fault may change one of those columns, list it in `ignore`";
         if let Some(cells) = unknown {
-            let cells = wording::row(cells);
-            return Some(format!("has a row that no run without faults has ({cells}); {advice}"));
+            return Some(format!(
+                "has a row that no run without faults has ({}); if it is of a slower job, raise \
+                 `drain_within` to three of its periods, and {advice}",
+                wording::row(cells)
+            ));
         }
         let having = |paces: [Pace; 2]| jobs.iter().find(|job| paces.contains(&job.pace()));
         let fewer = having([Pace::Stopped, Pace::Slower])?.name();

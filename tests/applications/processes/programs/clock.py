@@ -22,6 +22,11 @@ def save(slots):
     STATE.with_suffix(".new").replace(STATE)
 
 
+if DESIGN == "bursts" and STATE.exists():
+    for slot in range(40):
+        report(slot)
+    time.sleep(1e6)
+
 # The next slot of each schedule.
 slots = [int(word) for word in STATE.read_text().split()] if STATE.exists() else []
 if not STATE.exists() or DESIGN == "adds-at-start":

@@ -48,10 +48,11 @@ pub fn execute(progress: &'static Progress) -> Result<()> {
     Ok(())
 }
 
-/// Waits for the quiet time, and until each output has its ticks or has had none for the drain time.
+/// Waits for the drain time, in which a slow job beside a fast one can show, and until each output has its
+/// ticks or has had none for that time.
 fn await_ticks(progress: &Progress) {
-    let Progress { run, application, plan, .. } = progress;
-    sleep(Duration::from_nanos(plan.quiet_ns));
+    let Progress { run, application, .. } = progress;
+    sleep(Duration::from_nanos(run.plan.drain_ns));
     let is_done = |(output, log): (&Output, &OutputLog)| {
         let last_ns = log.changes.last().map_or(0, |change| change.at_ns);
         output.must_be_empty()
