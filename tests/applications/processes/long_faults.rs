@@ -78,6 +78,21 @@ fn dead_letters_excuse_no_input_that_they_do_not_account_for() {
 
 #[test]
 #[ignore = "gate"]
+fn dead_letters_hide_no_other_harm() {
+    let billed = format!("{DEAD_LETTERS}\noutputs.billed = {{ keys = 'billed' }}");
+    for (design, lines, reason) in [
+        ("stays-open", DEAD_LETTERS, "lacks rows of the last input"),
+        ("bills-attempts", &billed, "each attempt may have added to it"),
+        ("three-tickets", DEAD_LETTERS, "does not show which inputs were given up"),
+        ("keeps-active", DEAD_LETTERS, "2 items in the list `active`"),
+    ] {
+        let printed = sweep_mail_outage(&worker(design, lines), 3);
+        assert!(printed.contains(reason), "{design}: {printed}");
+    }
+}
+
+#[test]
+#[ignore = "gate"]
 fn an_output_of_dead_letters_leaves_the_discovery_on() {
     let project = worker("dead-letters", DEAD_LETTERS);
     project.edit("app.toml", "outputs.mails =", "# outputs.mails =");
@@ -107,5 +122,5 @@ fn a_loss_by_the_settings_of_a_server_is_reported_as_that() {
     project.edit("app.toml", "hz = 1", "hz = 1, appendonly = 'no', save = ''");
     project.edit("app.toml", "count = 3", "count = 3, every = '1ms'");
     let printed = sweep(&project, &["--faults", "outage", "--step", "EVALSHA"], 1);
-    assert!(printed.contains("by its own settings, queue1 saved nothing"), "{printed}");
+    assert!(printed.contains("queue1 had saved nothing to its disk"), "{printed}");
 }

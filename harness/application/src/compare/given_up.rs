@@ -6,7 +6,7 @@
 //! | the rows of that output | the inputs that were given up |
 //! |---|---|
 //! | name inputs by their ids | those |
-//! | name none, as the ids of jobs do not | those that lack a row of their own, if the output has a row for each |
+//! | name none, as the ids of jobs do not | those that lack a row of their own, if the output has one row for each |
 //!
 //! Without such an output, a [guess](crate::guesses) from the names of queues and states chooses the words
 //! for what the servers hold, and changes no verdict.
@@ -20,13 +20,17 @@ use crate::rows::mentions::InputMentions;
 use crate::rows::state::{OutputState, RowsByKey};
 use crate::rows::wording;
 use aftermath_core::application::cells::is_beside;
-use aftermath_core::application::{Application, Row, View};
+use aftermath_core::application::{Application, Channel, Row, Source, View};
 use aftermath_core::servers::Holdings;
 use aftermath_core::workload::Recorded;
 use std::collections::BTreeSet;
 
 /// Each input costs a reference run, so with more than these only ids can tell which were given up.
 const TRIED_INPUTS_MAX: usize = 32;
+
+/// The doubt about an output if the rows of given-up work fit no set of inputs.
+const UNNAMED: &str = "differs, and the output with `given_up` does not show which inputs were given up; \
+    let it read a column with the id of each input";
 
 /// What to write if the program is meant to give work up.
 pub const REMEDY: &str = "if the program may give work up, add an output that reads that work, as in \
@@ -43,6 +47,28 @@ pub fn listed_rows(application: &Application, run: &Recorded) -> Vec<Row> {
         }
     }
     rows.into_iter().collect()
+}
+
+/// Whether something that a server holds may be the given-up work itself, of which there are so many rows.
+/// That is so if an output of such work names it, and for a hash, in which a library describes a job.
+pub fn accounts_for(application: &Application, rows: usize, what: &str, count: u64) -> bool {
+    let is_named = |source: &Source, name: &str| match source {
+        Source::Keys(pattern) => pattern
+            .split('*')
+            .next()
+            .is_some_and(|start| !start.is_empty() && name.starts_with(start)),
+        Source::Channel(
+            Channel::Topic(own) | Channel::Stream(own) | Channel::List(own) | Channel::Queue(own),
+        ) => own == name,
+        Source::Sql(text) | Source::Sqlite { query: text, .. } | Source::Command(text) => {
+            text.contains(name)
+        }
+        Source::Files(_) | Source::Http { .. } | Source::Calls(_) | Source::Mails(_) => false,
+    };
+    let quoted = || what.split(['`', '\'']).skip(1).step_by(2);
+    let mut outputs = application.outputs.iter().filter(|output| output.lists_given_up);
+    what.starts_with("fields in the hash")
+        || count <= rows as u64 && outputs.any(|it| quoted().all(|name| is_named(&it.source, name)))
 }
 
 /// What the servers hold, a run without faults does not leave, and looks like given-up work.
@@ -66,16 +92,62 @@ pub fn excuse(comparison: &RunComparison, group: &[usize], outputs: &mut [Output
         return;
     }
     let mut inputs = InputMentions::of(comparison.application).in_rows(&listed);
+    let mut doubt = None;
     if inputs.is_empty() {
-        inputs = with_missing_rows(comparison, group, outputs, listed.len());
+        inputs = with_missing_rows(comparison, group, outputs);
+        match flows_in(comparison.application, &inputs) {
+            0 => return outputs.iter_mut().for_each(doubt_missing_rows),
+            count if count > listed.len() => return,
+            count if count < listed.len() => doubt = Some(UNNAMED),
+            _ => {}
+        }
+    }
+    if inputs.last().is_some_and(|last| *last >= comparison.application.load().len()) {
+        doubt = Some(
+            "lacks rows of the last input, which was given up although the faults had healed, so no \
+             recovery was seen",
+        );
     }
     let Ok(without) = state_without(comparison, &inputs) else { return };
     let with = comparison.expectation.shape.state_of(&comparison.expectation.plain);
     tracing::debug!(target: "aftermath", "the messages {inputs:?} count as given up");
     for (number, compared) in group.iter().zip(outputs) {
         let rows = RowsOfInputs { with: &with.rows[*number], without: &without.rows[*number] };
-        rows.take(&compared.view, &mut compared.differences);
+        let own_doubt = rows.take(&compared.view, &mut compared.differences);
+        if !compared.differences.given_up.is_empty() {
+            compared.doubt = compared.doubt.take().or(own_doubt).or(doubt.map(str::to_string));
+        }
     }
+}
+
+/// Nothing shows which inputs were given up, so no missing row can count as lost.
+fn doubt_missing_rows(compared: &mut OutputDiff) {
+    let RowDifferences { lost, wrong, unexpected, .. } = &mut compared.differences;
+    if !lost.is_empty() || !wrong.is_empty() {
+        // Without a key, a sum that differs is one lost and one unexpected row.
+        unexpected.drain(..lost.len().min(unexpected.len()));
+        lost.clear();
+        wrong.clear();
+        compared.doubt = Some(UNNAMED.to_string());
+    }
+}
+
+/// The number of inputs that these messages belong to.
+fn flows_in(application: &Application, messages: &BTreeSet<usize>) -> usize {
+    let is_first_of_flow = |it: &&usize| {
+        !messages.range(..**it).any(|earlier| application.is_same_flow(*earlier, **it))
+    };
+    messages.iter().filter(is_first_of_flow).count()
+}
+
+/// A column in which a row has a larger number than it has when its work is done. Unfinished work explains
+/// a smaller amount, but this may be one that was added at each attempt.
+fn excess<'a>(observed: &'a Row, finished: &Row) -> Option<&'a String> {
+    let size = |text: &String| text.parse::<f64>().ok().map(f64::abs);
+    let exceeds = |(column, text): &(&String, &String)| {
+        size(text).zip(finished.get(*column).and_then(size)).is_some_and(|(own, done)| own > done)
+    };
+    Some(observed.iter().find(exceeds)?.0)
 }
 
 fn state_without(
@@ -87,12 +159,11 @@ fn state_without(
     Ok(comparison.expectation.shape.state_of(&*comparison.with_copies(&copies)?))
 }
 
-/// The messages that lack a row of their own; none if they belong to more than `most` inputs.
+/// The messages that lack a row of their own.
 fn with_missing_rows(
     comparison: &RunComparison,
     group: &[usize],
     outputs: &[OutputDiff],
-    most: usize,
 ) -> BTreeSet<usize> {
     let application = comparison.application;
     let messages = application.messages.len();
@@ -111,10 +182,7 @@ fn with_missing_rows(
             rows.added() > 0 && keys.any(|key| rows.copies_of(&key) > 0)
         })
     };
-    let found = BTreeSet::from_iter((0..messages).filter(lacks_own_row));
-    let is_first_of_flow =
-        |it: &&usize| !found.range(..**it).any(|earlier| application.is_same_flow(*earlier, **it));
-    if found.iter().filter(is_first_of_flow).count() <= most { found } else { BTreeSet::new() }
+    BTreeSet::from_iter((0..messages).filter(lacks_own_row))
 }
 
 /// One output in the reference runs with and without some inputs.
@@ -136,8 +204,18 @@ impl RowsOfInputs<'_> {
     }
 
     /// A row of their own may be missing or in any state. A row that they share with other inputs, such
-    /// as a sum, may be as it is without them.
-    fn take(&self, view: &View, found: &mut RowDifferences) {
+    /// as a sum, may be as it is without them. Returns a doubt if a row of their own has an [`excess`].
+    fn take(&self, view: &View, found: &mut RowDifferences) -> Option<String> {
+        let mut doubt = None;
+        let mut note = |column: Option<&String>| {
+            doubt = doubt.take().or(column.map(|column| {
+                let column = wording::column(column);
+                format!(
+                    "has a larger {column} for an input that was given up than for one that is done, \
+                     so each attempt may have added to it; if that is right, list it in `ignore`"
+                )
+            }));
+        };
         let is_as_without =
             |row: &Row| self.without.get(&view.key_of(row)).is_some_and(|rows| rows.contains(row));
         let mut taken: Vec<Row> = Vec::new();
@@ -150,15 +228,23 @@ impl RowsOfInputs<'_> {
         let mut in_other_state = self.added().min(taken.len() as u64);
         found.unexpected.retain(|row| {
             let is_theirs = view.is_keyless(row) && in_other_state > 0;
-            in_other_state -= u64::from(is_theirs && !is_as_without(row));
+            if is_theirs && !is_as_without(row) {
+                in_other_state -= 1;
+                let equal_cells = |it: &&Row| {
+                    it.iter().filter(|(column, text)| row.get(*column) == Some(text)).count()
+                };
+                note(taken.iter().max_by_key(equal_cells).and_then(|it| excess(row, it)));
+            }
             !is_theirs && !is_as_without(row)
         });
         found.wrong.retain(|wrong| {
             let is_own = self.added() > 0 && self.copies_of(&view.key_of(&wrong.expected)) > 0;
             let is_theirs = is_own || is_as_without(&wrong.observed);
+            note(excess(&wrong.observed, &wrong.expected).filter(|_| is_own));
             taken.extend(is_theirs.then(|| wrong.key.clone()));
             !is_theirs
         });
         found.given_up = taken;
+        doubt
     }
 }

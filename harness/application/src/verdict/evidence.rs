@@ -11,7 +11,7 @@ use aftermath_core::workload::{LongOutage, Recorded};
 use aftermath_judge::history::ended;
 use aftermath_judge::status::{AfterHealing, Evidence};
 use aftermath_record::record::Counts;
-use aftermath_record::words::{list, time};
+use aftermath_record::words::{distinct, list, time};
 use aftermath_systems::protocol::Nanos;
 use std::collections::BTreeSet;
 
@@ -71,9 +71,9 @@ pub fn collect(spec: &ClusterSpec, run: &Recorded, expectation: &ExpectedOutputs
     let stuck = match observation.quiet_for_ns {
         Some(_) if !held.is_empty() && !given_up.is_empty() => Some(format!(
             "work was given up: the servers held {}; {}",
-            list(given_up),
+            list(distinct(given_up.into_iter().chain(held))),
             if is_allowed {
-                "the output with `given_up` does not explain all that is missing"
+                "the output with `given_up` does not explain all of that, or all that is missing"
             } else {
                 given_up::REMEDY
             }

@@ -62,10 +62,12 @@ pub fn record(judged: &ApplicationRun, id: RunId) -> Record {
     // A job that was given up leaves keys and rows that look like pending work. They are none if the
     // outputs are right without them.
     if let Ok((recorded, _)) = observed_run(judged)
-        && !given_up::listed_rows(judged.application, recorded).is_empty()
+        && let rows @ 1.. = given_up::listed_rows(judged.application, recorded).len()
     {
         let mut tidied = recorded.clone();
-        tidied.application.holdings.contents.clear();
+        let contents = &mut tidied.application.holdings.contents;
+        contents
+            .retain(|what, count| !given_up::accounts_for(judged.application, rows, what, *count));
         let result = &Ok(tidied);
         let run = HistoryRun { result, folder: judged.run.folder.clone(), ..judged.run };
         let record = record_as_it_is(&ApplicationRun { run, ..*judged }, id);
@@ -92,6 +94,11 @@ fn record_as_it_is(judged: &ApplicationRun, id: RunId) -> Record {
             let mut evidence = evidence::of_scheduler(recorded, expectation);
             evidence.undecided.extend(outputs.iter().filter_map(|output| output.doubt.clone()));
             section.causes = causes;
+            history.notes.push(format!(
+                "a job that did not tick within {} without faults is not tested; raise \
+                 `drain_within` to three periods of the slowest job",
+                words::time(expectation.plain.application.watched_until_ns as f64)
+            ));
             section.quiet_ns = recorded.application.quiet_for_ns.unwrap_or(0);
             add_outputs(&mut history, &mut section, outputs, faults.len());
             evidence

@@ -1,7 +1,7 @@
 //! The words for one run of an application: its inputs, and the rows of its outputs.
 
 use super::outcome::NO_GUARANTEE;
-use super::{amount, counted, guarantee, list, time};
+use super::{amount, counted, distinct, guarantee, list, time};
 use crate::format::application::Application;
 use crate::format::history::{Anomaly, kind};
 use crate::format::record::Guarantee;
@@ -82,7 +82,8 @@ pub fn row_files(output: &str) -> [String; 2] {
 /// The work that servers still held: "work stuck (1 pending entry of orders)".
 pub(crate) fn stuck(application: &Application) -> String {
     if !application.given_up.is_empty() {
-        return format!("work given up ({})", list(application.given_up.clone()));
+        let all = distinct(application.given_up.iter().chain(&application.held).cloned());
+        return format!("work given up ({})", list(all));
     }
     if application.held.is_empty() {
         return STUCK.to_owned();

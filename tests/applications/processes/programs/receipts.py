@@ -29,15 +29,26 @@ def is_mailed(job):
 
 
 def mail(job):
+    if DESIGN == "stays-open" and redis("LLEN", "dead") != ":0":
+        redis("RPUSH", "dead", job)
+        return
     while True:
         for _ in range(3):
+            if DESIGN == "bills-attempts":
+                redis("HINCRBY", "billed", job, 10)
             if is_mailed(job):
                 return
             time.sleep(1)
         if DESIGN == "drops":
             return
-        if DESIGN == "dead-letters":
+        if DESIGN in ("dead-letters", "stays-open", "bills-attempts", "keeps-active"):
             redis("RPUSH", "dead", job)
+            if DESIGN == "keeps-active":
+                redis("RPUSH", "active", job)
+            return
+        if DESIGN == "three-tickets":
+            if job == "jobs-1":
+                redis("RPUSH", "dead", *(os.urandom(8).hex() for _ in range(3)))
             return
         if DESIGN == "dead-tickets":
             redis("RPUSH", "dead", os.urandom(8).hex())

@@ -117,11 +117,16 @@ fn confirming_wait(progress: &Progress) -> Option<Duration> {
     (wait > Duration::from_nanos(run.plan.drain_ns)).then_some(wait)
 }
 
-/// Whether the program says that it will not try some work again.
+/// Whether the program lists work that it will not try again, and no output lacks more rows than that.
 fn has_given_up(progress: &Progress) -> bool {
     let logs = &progress.run.recorded.lock().application.outputs;
-    let mut outputs = progress.application.outputs.iter().zip(logs);
-    outputs.any(|(output, log)| output.lists_given_up && !log.rows.is_empty())
+    let outputs = progress.application.outputs.iter().zip(logs);
+    let listed: usize =
+        outputs.filter(|(it, _)| it.lists_given_up).map(|(_, log)| log.rows.len()).sum();
+    let mut goals = logs.iter().zip(&progress.plan.goals);
+    listed > 0
+        && goals
+            .all(|(log, goal)| goal.iter().all(|goal| goal.rows.len() <= log.rows.len() + listed))
 }
 
 /// Whether a server or a third party was away for long.
