@@ -91,12 +91,27 @@ pub fn lasts(points: &[Point], index: usize, roles: &Roles) -> bool {
         return request.is_some_and(|request| lasts(points, request, roles));
     }
     if commands(point).all(is_commit) && commands(point).next().is_some() {
-        let earlier = points[..index].iter().filter(is_own).rev();
-        let ends_transaction =
-            |it: &Point| commands(it).any(|it| is_commit(it) || it == "ROLLBACK");
-        return earlier.take_while(|it| !ends_transaction(it)).any(changes_something);
+        return follows_write(points, index);
     }
     CallImpact::of(points, index, roles) <= CallImpact::Changes
+}
+
+/// Whether the node of a point has changed something at the same server since a transaction began or ended.
+pub fn follows_write(points: &[Point], index: usize) -> bool {
+    let point = &points[index];
+    let is_own = |it: &&Point| it.node == point.node && host_of(it) == host_of(point);
+    let is_boundary =
+        |it: &Point| commands(it).any(|it| is_commit(it) || matches!(it, "ROLLBACK" | "BEGIN"));
+    let earlier = points[..index].iter().filter(is_own).rev();
+    for point in earlier {
+        if changes_something(point) && !commands(point).any(is_commit) {
+            return true;
+        }
+        if is_boundary(point) {
+            break;
+        }
+    }
+    false
 }
 
 /// Whether a point only prepares a connection that is open, or a transaction.

@@ -7,12 +7,12 @@
 //! | fault | where |
 //! |---|---|
 //! | `outage` | at the first call of a role to each server, at each call that changes something, and once for each database or broker while all is idle |
-//! | `slow-call` | at each call that changes something, and at the first of several changes to files |
+//! | `slow-call` | at each call that changes something, at the first write of a transaction, and at the first of several changes to files |
 //! | `long-crash` | after each call that changes something, and after the last of several changes to files |
 //! | `restart-error` | after the first change of each role; `recovery` then plans the calls that fail |
 
 use super::fault::{FaultForm, SweptFault, SweptFaultKind};
-use super::impact::{CallImpact, host_of};
+use super::impact::{CallImpact, follows_write, host_of};
 use super::survey::{ObservedRun, PointSurvey};
 use aftermath_core::points::{Action, Point};
 use aftermath_judge::steps::Step;
@@ -64,7 +64,8 @@ impl LongFaults<'_> {
     fn is_telling(&self, kind: SweptFaultKind, index: usize) -> bool {
         let points = &self.observed.points.list;
         let point = &points[index];
-        let changes = self.survey.impact(self.step, kind, index) <= CallImpact::Changes;
+        let impact = self.survey.impact(self.step, kind, index);
+        let changes = impact <= CallImpact::Changes;
         let is_own = |other: &&Point| other.node == point.node;
         let is_of_file = |other: &Point| matches!(other.action, Action::File(..));
         let of_role =
@@ -77,6 +78,10 @@ impl LongFaults<'_> {
             }
             SweptFaultKind::SlowCall if is_of_file(point) => {
                 changes && !points[..index].iter().rfind(is_own).is_some_and(is_of_file)
+            }
+            // Others wait for the locks of a commit, but can overtake a transaction that has none yet.
+            SweptFaultKind::SlowCall => {
+                changes || impact == CallImpact::Uncommitted && !follows_write(points, index)
             }
             SweptFaultKind::LongCrash if is_of_file(point) => {
                 changes && !points[index + 1..].iter().find(is_own).is_some_and(is_of_file)
