@@ -166,6 +166,7 @@ fn full() -> Vec<Record> {
     history.left_out.push(LeftOutFault { kind: text(), node: text(), point: Some(text()), why });
     let mut application = sample::application("c", 1).application().cloned().expect("one");
     application.held.push(text());
+    application.given_up.push(text());
     application.causes.push(text());
     application.remedies.push(text());
     application.unwatched.push(text());
