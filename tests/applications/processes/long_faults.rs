@@ -57,7 +57,7 @@ fn a_retry_after_an_hour_is_late_and_not_lost() {
 #[ignore = "gate"]
 fn dead_letters_are_reported_as_given_up_until_an_output_allows_them() {
     let printed = sweep_mail_outage(&worker("dead-letters", ""), 3);
-    assert!(printed.contains("work given up (2 items in the list `dead`)"), "{printed}");
+    assert!(printed.contains("work given up (2 items in the list `dead` at queue1)"), "{printed}");
     assert!(printed.contains("given_up = true"), "{printed}");
     for design in ["dead-letters", "dead-tickets"] {
         let project = worker(design, DEAD_LETTERS);

@@ -76,4 +76,4 @@ while True:
     except OSError:
         if DESIGN != "keeps-script":
             raise
-        time.sleep(20)
+        time.sleep(1)
