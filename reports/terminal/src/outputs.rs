@@ -190,6 +190,7 @@ pub fn notes(rows: &[Row]) -> Vec<String> {
     }
     notes.extend(precision(&lines));
     notes.extend(distinct(lines.iter().filter_map(|line| unmeasured_times(line, rows))));
+    notes.extend(rows.iter().filter_map(|row| times_of_long_faults(row, rows)));
     notes.extend(notes_of_cases(rows));
     notes
 }
@@ -230,12 +231,17 @@ fn not_compared(rows: &[Row], lines: &[Line]) -> Vec<String> {
 fn notes_of_cases(rows: &[Row]) -> Vec<String> {
     let mut notes = Vec::new();
     for row in rows {
-        let case = if rows.len() > 1 { format!("{}: ", name(row, rows)) } else { String::new() };
+        let case = case_prefix(row, rows);
         notes.extend(notes_of_case(row).iter().map(|note| format!("{case}{note}")));
     }
     let waits = rows.iter().filter_map(|row| row.application()?.least_quiet_ns);
     notes.extend(waits.min().map(|ns| format!("runs that held {}", words::waited(ns))));
     notes
+}
+
+/// What a note about one row begins with, if there are several.
+fn case_prefix(row: &Row, rows: &[Row]) -> String {
+    if rows.len() > 1 { format!("{}: ", name(row, rows)) } else { String::new() }
 }
 
 fn left_out(lines: &[Line]) -> Vec<String> {
@@ -268,11 +274,20 @@ fn precision(lines: &[Line]) -> Option<String> {
 /// Says that the times of an output leave out some runs with faults.
 fn unmeasured_times(line: &Line, rows: &[Row]) -> Option<String> {
     let Spread { n, beyond, unknown, .. } = line.runs[Quantity::Stopped];
-    let case = if rows.len() > 1 { format!("{}: ", name(line.row, rows)) } else { String::new() };
+    let case = case_prefix(line.row, rows);
     let runs = plural(unknown, "run");
     (unknown > 0 && n + beyond > 0).then(|| {
         format!("{case}the times of {} leave out {runs} that could not measure them", line.output)
     })
+}
+
+/// Gives the worst downtime of the runs with long faults, which the table leaves out.
+fn times_of_long_faults(row: &Row, rows: &[Row]) -> Option<String> {
+    let downtime = row.application()?.long_downtime.largest_text(Quantity::Stopped.unit())?;
+    let case = case_prefix(row, rows);
+    Some(format!(
+        "{case}the times leave out the faults that last for minutes; their worst downtime was {downtime}"
+    ))
 }
 
 /// The notes on the work that servers still held, on unacknowledged inputs, and on remedies.

@@ -55,6 +55,17 @@ fn a_retry_after_an_hour_is_late_and_not_lost() {
 
 #[test]
 #[ignore = "gate"]
+fn the_table_of_times_leaves_out_the_long_faults() {
+    let options = ["--faults", "process-crash,long-crash", "--step", "POST /mails", "--all"];
+    let printed = sweep(&worker("patient", ""), &options, 0);
+    let (table, note) = printed.split_once("the times leave out the faults").unwrap();
+    assert!(note.contains("their worst downtime was 180 s"), "{printed}");
+    let (_, times) = table.split_once("recovery time").unwrap();
+    assert!(times.contains(" 1.0") && !times.contains("180 s"), "{printed}");
+}
+
+#[test]
+#[ignore = "gate"]
 fn dead_letters_are_reported_as_given_up_until_an_output_allows_them() {
     let printed = sweep_mail_outage(&worker("dead-letters", ""), 3);
     assert!(printed.contains("work given up (2 items in the list `dead` at queue1)"), "{printed}");

@@ -9,7 +9,7 @@ use crate::format::quantity::Quantity;
 use crate::format::reading::Reading;
 use crate::format::record::{Guarantee, Record, Status};
 use crate::summary::spread::Spread;
-use crate::words::step_run::OVERLAP;
+use crate::words::step_run::{LONG_CRASH, OUTAGE, OVERLAP, SLOW_CALL};
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Index;
 
@@ -30,6 +30,15 @@ pub struct ApplicationRuns {
     pub remedies: BTreeSet<String>,
     /// The places that the inputs change, and that no output names.
     pub unwatched: BTreeSet<String>,
+    /// The downtimes of the runs with a [long fault](has_long_fault), which all other times leave out.
+    pub long_downtime: Spread,
+}
+
+/// Whether a sweep has chosen a fault of minutes for a run. Its times are then mostly the length of
+/// that fault, and would hide those of all other runs.
+pub(crate) fn has_long_fault(record: &Record) -> bool {
+    let mut trial = record.history.iter().flat_map(|history| &history.steps.trial);
+    trial.any(|tried| [OUTAGE, SLOW_CALL, LONG_CRASH].contains(&tried.fault.as_str()))
 }
 
 /// One output over the runs of a row.
@@ -70,6 +79,10 @@ impl ApplicationRuns {
             let quiet_ns = application.quiet_ns;
             self.least_quiet_ns = Some(self.least_quiet_ns.unwrap_or(quiet_ns).min(quiet_ns));
         }
+        if has_long_fault(record) {
+            let downtime = Reading::of(Quantity::Stopped, record);
+            self.long_downtime.add_reading(downtime, record.weight_ppm());
+        }
         self.remedies.extend(application.remedies.iter().cloned());
         self.unwatched.extend(application.unwatched.iter().cloned());
         let is_partial = (1..application.offered).contains(&application.acknowledged);
@@ -103,9 +116,9 @@ impl OutputRuns {
         self.left_out.extend(output.left_out.iter().cloned());
         // Nothing is down during an overlap, so such a run lacks no time.
         let has_only_overlaps = record.faults.iter().all(|fault| fault.kind == OVERLAP);
+        let is_untimed = has_only_overlaps && !record.faults.is_empty() || has_long_fault(record);
         for (quantity, spread) in &mut self.numbers {
-            let is_time = matches!(quantity, Quantity::Stopped | Quantity::NormalAgain);
-            if is_time && has_only_overlaps && !record.faults.is_empty() {
+            if is_untimed && matches!(quantity, Quantity::Stopped | Quantity::NormalAgain) {
                 continue;
             }
             spread.add_reading(Reading::of_output(*quantity, record, output), record.weight_ppm());

@@ -9,7 +9,7 @@ use crate::format::record::{
 };
 use crate::format::step::{Step, Stepping};
 use crate::summary::accounted::AccountedCounts;
-use crate::summary::application_runs::ApplicationRuns;
+use crate::summary::application_runs::{ApplicationRuns, has_long_fault};
 use crate::summary::history_runs::HistoryRuns;
 use crate::summary::spread::Spread;
 use crate::summary::step_table::StepTable;
@@ -532,7 +532,11 @@ impl Row {
     /// Adds every [`Quantity`] of a run, its inputs and its traffic.
     fn add_numbers(&mut self, record: &Record) {
         let replay = Arc::from(record.replay.as_str());
+        let is_untimed = has_long_fault(record);
         for quantity in Quantity::ALL {
+            if is_untimed && matches!(quantity, Quantity::Stopped | Quantity::NormalAgain) {
+                continue;
+            }
             let reading = Reading::of(*quantity, record);
             // The share of affected outputs describes an outage, and an undisturbed run has none.
             let has_no_outage = *quantity == Quantity::Affected && reading == Reading::Undisturbed;

@@ -12,7 +12,7 @@ use crate::format::record::{Record, Status};
 use crate::summary::progress::Progress;
 use crate::summary::symptom::Symptom;
 use crate::words::step_run::{
-    ERROR_REPLY, Effect, Ending, LOST_REPLY, LOST_REQUEST, OVERLAP, SLOW_CALL,
+    ERROR_REPLY, Effect, Ending, LONG_CRASH, LOST_REPLY, LOST_REQUEST, OUTAGE, OVERLAP, SLOW_CALL,
 };
 use aftermath_units::sorting::sort_by_key;
 use std::collections::BTreeSet;
@@ -28,9 +28,9 @@ const COLUMN_ORDER: [&str; 13] = [
     "process-stop",
     "pause",
     "machine-loss",
-    "outage",
+    OUTAGE,
     SLOW_CALL,
-    "long-crash",
+    LONG_CRASH,
     "restart-error",
 ];
 

@@ -22,6 +22,10 @@ pub const ERROR_REPLY: &str = "error-reply";
 pub const OVERLAP: &str = "overlap";
 /// The name that a sweep gives to an [`OVERLAP`] of minutes.
 pub const SLOW_CALL: &str = "slow-call";
+/// The name that a sweep gives to the absence of a server for minutes.
+pub const OUTAGE: &str = "outage";
+/// The name that a sweep gives to a crash that lasts for minutes.
+pub const LONG_CRASH: &str = "long-crash";
 
 /// The `manner` of a server's restart that comes when its clients have nothing to do.
 pub const WHILE_IDLE: &str = "while idle";
