@@ -335,6 +335,8 @@ impl<'a> ProgramSweep<'a> {
             SweepPhase::FirstPass,
             SweepPhase::FirstPair,
             SweepPhase::Timers,
+            // A case with timers can number this run only now.
+            SweepPhase::FirstPair,
             SweepPhase::OtherRuns,
             SweepPhase::Pairs,
         ] {
