@@ -35,6 +35,9 @@ const KEYS: &[(&str, &[&str])] = &[
     ("stat:processed", &["stat:processed*", "stat:failed*", "queues", "processes", "j|*", "h|*"]),
 ];
 
+/// The keys that never hold work. Kombu keeps the routes to its queues in them.
+pub const ROUTING_KEYS: &str = "_kombu.binding*";
+
 /// The folders and files in which runtimes keep compiled code and counters. Stripe's SDK writes
 /// `telemetry_id` at its first call.
 const FILES: &[&str] =

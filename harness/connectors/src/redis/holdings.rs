@@ -3,7 +3,7 @@
 use super::wire::{Reply, call, call_all, command, database_of};
 use crate::connector::SendError;
 use crate::session::Connection;
-use crate::{pattern, rows};
+use crate::{libraries, pattern, rows};
 use aftermath_core::ids;
 use aftermath_core::servers::{Holdings, Server};
 use std::collections::BTreeMap;
@@ -60,6 +60,7 @@ impl Census<'_> {
         let listing = call(connection, command(&[b"KEYS", b"*"]))?;
         let mut keys: Vec<&[u8]> = listing.items().iter().map(Reply::bytes).collect();
         keys.retain(|key| !pattern::matches_any(self.not_pending, &rows::text_of(key)));
+        keys.retain(|key| !pattern::matches(libraries::ROUTING_KEYS, &rows::text_of(key)));
         let type_commands: Vec<_> = keys.iter().map(|key| command(&[b"TYPE", key])).collect();
         let types = call_all(connection, &type_commands)?;
 
