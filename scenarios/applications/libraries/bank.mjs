@@ -8,4 +8,7 @@ export async function charge(n) {
   call.end(JSON.stringify({ n }));
   const [response] = await once(call, "response");
   response.resume();
+  if (response.statusCode >= 300) {
+    throw new Error(`the bank has answered ${response.statusCode}`);
+  }
 }

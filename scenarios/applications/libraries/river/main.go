@@ -44,7 +44,11 @@ func (worker *ChargeWorker) Work(ctx context.Context, job *river.Job[Charge]) er
 	if err != nil {
 		return err
 	}
-	return response.Body.Close()
+	defer response.Body.Close()
+	if response.StatusCode >= 300 {
+		return fmt.Errorf("the bank has answered %s", response.Status)
+	}
+	return nil
 }
 
 func work(ctx context.Context, pool *pgxpool.Pool) error {
