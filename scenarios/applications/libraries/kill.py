@@ -13,6 +13,7 @@ import os
 import re
 import signal
 import socket
+import struct
 import subprocess
 import sys
 import tempfile
@@ -65,6 +66,14 @@ def kill(process: subprocess.Popen[bytes]) -> None:
         process.wait()
 
 
+def reset(connection: asyncio.StreamWriter) -> None:
+    without_lingering = struct.pack("ii", 1, 0)
+    connection.get_extra_info("socket").setsockopt(
+        socket.SOL_SOCKET, socket.SO_LINGER, without_lingering
+    )
+    connection.transport.abort()
+
+
 class Experiment:
     def __init__(self, options: argparse.Namespace, folder: str, cleanup: ExitStack) -> None:
         self.options = options
@@ -74,6 +83,7 @@ class Experiment:
         self.calls: list[int] = []
         self.victim: subprocess.Popen[bytes] | None = None
         self.killed = asyncio.Event()
+        self.request_to_lose: str | None = None
 
     def spawn(
         self, command: list[str], variables: dict[str, str] | None = None, user: int | None = None
@@ -128,6 +138,13 @@ class Experiment:
         else:
             asyncio.get_running_loop().call_later(offset, victim.terminate)
 
+    def loses(self, request: bytes) -> bool:
+        """Whether this request is the one that `--lose` keeps from the server."""
+        if self.request_to_lose and re.search(self.request_to_lose.encode(), request, re.DOTALL):
+            self.request_to_lose = None
+            return True
+        return False
+
     async def relay(
         self, port: int, from_worker: asyncio.StreamReader, to_worker: asyncio.StreamWriter
     ) -> None:
@@ -140,7 +157,11 @@ class Experiment:
             nonlocal awaits_fatal_reply, awaits_late_reply
             with suppress(ConnectionError):
                 while request := await from_worker.read(1 << 16):
-                    if re.search(self.options.request.encode(), request, re.DOTALL):
+                    if self.loses(request):
+                        reset(to_worker)
+                        break
+                    fatal = self.options.request
+                    if fatal and re.search(fatal.encode(), request, re.DOTALL):
                         awaits_fatal_reply = True
                     late = self.options.late
                     awaits_late_reply = bool(late and re.search(late.encode(), request, re.DOTALL))
@@ -193,14 +214,21 @@ class Experiment:
         await enqueue(producer_port, JOBS[0])
         await asyncio.wait_for(self.first_call(), 60)
         await asyncio.sleep(3)  # The worker finishes the first job.
-        self.victim = worker
-        await enqueue(producer_port, JOBS[1])
-        await asyncio.wait_for(self.killed.wait(), 60)
-        await asyncio.to_thread(worker.wait, 10)  # After SIGTERM, it has to exit by itself.
-        self.start_role("worker", addresses)
+        if self.options.request:
+            self.victim = worker
+            await enqueue(producer_port, JOBS[1])
+            await asyncio.wait_for(self.killed.wait(), 60)
+            await asyncio.to_thread(worker.wait, 10)  # After SIGTERM, it has to exit by itself.
+            self.request_to_lose = self.options.lose
+            self.start_role("worker", addresses)
+        else:
+            self.request_to_lose = self.options.lose
+            await enqueue(producer_port, JOBS[1])
         await enqueue(producer_port, JOBS[2])
         await asyncio.sleep(int(self.scenario["drain_within"].removesuffix("s")))
 
+        if self.request_to_lose:
+            sys.exit("error: the worker has made no request that matches --lose")
         if variable == "REDIS_URL":
             print("keys in Redis:", *redis_keys(server_port))
         print("calls of each job:", *(self.calls.count(job) for job in JOBS))
@@ -216,6 +244,7 @@ def main() -> None:
     parser.add_argument("scenario", type=Path)
     parser.add_argument(
         "request",
+        nargs="?",
         help="a regular expression; the worker dies as the reply to such a request arrives",
     )
     parser.add_argument(
@@ -228,6 +257,11 @@ def main() -> None:
         "--late",
         metavar="REQUEST",
         help="from the fatal reply on, delay the replies to such requests by 50 ms",
+    )
+    parser.add_argument(
+        "--lose",
+        metavar="REQUEST",
+        help="drop one such request and reset its connection; after the restart, if there is one",
     )
     parser.add_argument("--var", action="append", default=[], metavar="NAME=VALUE")
     options = parser.parse_args()
