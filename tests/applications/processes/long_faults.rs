@@ -122,7 +122,10 @@ fn a_restart_of_an_idle_server_finds_a_script_that_is_not_loaded_again() {
 #[test]
 #[ignore = "gate"]
 fn a_call_that_fails_in_a_restart_leaves_a_job_behind() {
-    let printed = sweep(&worker("skips-recovery", ""), &["--faults", "restart-error"], 3);
+    let project = worker("skips-recovery", "");
+    let printed = sweep(&project, &["--faults", "restart-error"], 3);
+    // Only a crash between the delivery and the mail leaves a job that is not done.
+    assert!(project.records().iter().any(|run| run.counts.pending == 1), "{printed}");
     assert!(printed.contains("then lost the request LMOVE active"), "{printed}");
 }
 

@@ -9,7 +9,7 @@
 //! | `outage` | at the first call of a role to each server, at each call that changes something, and once for each database or broker while all is idle |
 //! | `slow-call` | at each call that changes something, at the first write of a transaction, and at the first of several changes to files |
 //! | `long-crash` | after each call that changes something, and after the last of several changes to files |
-//! | `restart-error` | after the first change of each role; `recovery` then plans the calls that fail |
+//! | `restart-error` | after the first change of each role, and after its first delivery from a server; `recovery` then plans the calls that fail |
 
 use super::fault::{FaultForm, SweptFault, SweptFaultKind};
 use super::impact::{CallImpact, follows_write, host_of};
@@ -88,7 +88,8 @@ impl LongFaults<'_> {
             }
             // Most is left to recover when a node has just claimed work.
             SweptFaultKind::RestartError => {
-                of_role().count() == 0 && self.survey.first_change(&self.step.role) == Some(index)
+                let claims = self.survey.claims(&self.step.role);
+                of_role().count() < claims.len() && claims.contains(&index)
             }
             _ => changes,
         }

@@ -303,9 +303,10 @@ impl<'a> PointSurvey<'a> {
         impact
     }
 
-    /// The first point at which a role changes something for good, once it has an input. That is usually
-    /// where it claims the work, as with `BLMOVE` or a commit that marks a job as running.
-    pub fn first_change(&self, role: &str) -> Option<usize> {
+    /// The points after which a role may have claimed its first work and not yet done it. One is its first
+    /// lasting change for an input. The other is the arrival of that input from a server, which may itself
+    /// be the claim, as with `BLMOVE`.
+    pub fn claims(&self, role: &str) -> Vec<usize> {
         let ObservedRun { roles, inputs, .. } = self.observed;
         let Steps { points, list, .. } = self.steps;
         let has_inputs = inputs.current(Nanos::MAX).is_some();
@@ -315,8 +316,13 @@ impl<'a> PointSurvey<'a> {
         }));
         own.retain(|(index, _)| !has_inputs || inputs.current(points[*index].at_ns).is_some());
         own.sort_unstable();
-        let start = own.iter().position(|(_, is_input)| *is_input).unwrap_or(0);
-        own[start..].iter().map(|(index, _)| *index).find(|index| lasts(points, *index, roles))
+        let start = own.iter().position(|(_, is_input)| *is_input);
+        let mut later = own[start.unwrap_or(0)..].iter().map(|(index, _)| *index);
+        let change = later.find(|index| lasts(points, *index, roles));
+        let is_from_server =
+            |index: &usize| host_of(&points[*index]).is_some_and(|host| roles.is_server(host));
+        let arrival = start.map(|start| own[start].0).filter(is_from_server);
+        arrival.into_iter().chain(change.filter(|change| Some(*change) != arrival)).collect()
     }
 
     /// The forms in which a kind of fault is tried at a point.
