@@ -116,6 +116,11 @@ def outage(design: Design) -> Iterator[str | None]:
     idle.has_script = False
     idle.fail_call()
     yield idle.finish()
+    # A job gets in just before Redis goes away.
+    waiting = Worker(design)
+    waiting.now += LONG
+    waiting.fail_call()
+    yield waiting.finish()
     if design.loads_script != "never":
         busy = Worker(design)
         busy.take()
@@ -149,6 +154,11 @@ def restart_error(design: Design) -> Iterator[str | None]:
     failed_first_call = Worker(design)
     failed_first_call.fail_call()
     yield failed_first_call.finish()
+    # Doing the recovered job again is a part of the restart.
+    failed_repetition = Worker(design)
+    failed_repetition.take()
+    failed_repetition.fail_call()
+    yield failed_repetition.finish()
 
 
 FAULTS = {
