@@ -4,17 +4,31 @@
 //! and Java need that handler, so it is put back at the next call.
 
 use crate::call::{Call, Outcome, Result, refuse};
-use crate::signals::{actions, bit};
+use crate::signals::bit;
 use crate::thread::FaultHandler;
 use crate::world::World;
 use aftermath_interpose::trace::step::{COUNTER_READ, Tracee, answer_counter_read};
 use libc::{SIGSEGV, SYS_rt_sigaction};
+use std::fs::File;
+use std::os::unix::fs::FileExt;
 
-fn catches_faults(id: Tracee) -> bool {
-    actions(id)[0] & bit(SIGSEGV) != 0
-}
+/// The place of the caught signals among the fields of `stat` that follow the name.
+const CAUGHT_FIELD: usize = 31;
 
 impl World {
+    /// MySQL reads the counter for each row, so the file that tells this stays open.
+    fn catches_faults(&mut self, id: Tracee) -> Result<bool> {
+        let file = match &mut self.thread(id).stat_file {
+            Some(file) => file,
+            none => none.insert(File::open(id.file(&format!("task/{}/stat", id.id())))?),
+        };
+        let mut stat = [0; 1024];
+        let length = file.read_at(&mut stat, 0)?;
+        let stat = String::from_utf8_lossy(&stat[..length]);
+        let field = stat.rsplit_once(") ").and_then(|(_, rest)| rest.split(' ').nth(CAUGHT_FIELD));
+        Ok(field.and_then(|set| set.parse::<u64>().ok()).is_some_and(|set| set & bit(SIGSEGV) != 0))
+    }
+
     /// Returns whether the thread has faulted at a read of the counter, and answers that.
     pub fn read_counter(&mut self, id: Tracee) -> Result<bool> {
         let call = self.call_of(id);
@@ -28,11 +42,12 @@ impl World {
                 "a SIGSEGV handler right after `{COUNTER_READ}` with that signal blocked"
             ));
         }
-        if let Some(handler) = &mut self.process(call.process).fault_handler
+        if let Some(handler) = self.process(call.process).fault_handler
             && !is_lost
-            && !catches_faults(id)
+            && !self.catches_faults(id)?
         {
-            handler.is_lost = true;
+            self.process(call.process).fault_handler =
+                Some(FaultHandler { is_lost: true, ..handler });
             id.block_signals(id.blocked_signals()? | bit(SIGSEGV))?;
         }
         self.charge(&call, 0);
@@ -57,7 +72,7 @@ impl World {
         }
         let result = self.run_in_kernel(call)?;
         let handler =
-            catches_faults(call.thread).then_some(FaultHandler { action, is_lost: false });
+            self.catches_faults(call.thread)?.then_some(FaultHandler { action, is_lost: false });
         self.process(call.process).fault_handler = handler;
         Ok(Outcome::Unscheduled(result))
     }

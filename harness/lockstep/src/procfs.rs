@@ -172,9 +172,12 @@ pub fn read(thread: Tracee, name: &str) -> String {
 
 /// A value in the real status of a thread.
 pub fn status(thread: Tracee, key: &str) -> String {
-    let text = read(thread, "status");
-    let value = text.lines().find_map(|line| line.strip_prefix(key)?.strip_prefix(':'));
-    value.unwrap_or_default().trim().into()
+    value_in(&read(thread, "status"), key).into()
+}
+
+pub fn value_in<'a>(status: &'a str, key: &str) -> &'a str {
+    let value = status.lines().find_map(|line| line.strip_prefix(key)?.strip_prefix(':'));
+    value.unwrap_or_default().trim()
 }
 
 #[cfg(test)]

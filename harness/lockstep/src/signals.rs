@@ -21,8 +21,9 @@ pub const fn bit(signal: c_int) -> u64 {
 
 /// The signals that a thread catches, and those that it ignores. A tracee is sent these too.
 pub fn actions(id: Tracee) -> [u64; 2] {
+    let status = procfs::read(id, "status");
     let [caught, ignored] = ["SigCgt", "SigIgn"]
-        .map(|key| u64::from_str_radix(&procfs::status(id, key), 16).unwrap_or(0));
+        .map(|key| u64::from_str_radix(procfs::value_in(&status, key), 16).unwrap_or(0));
     [caught, ignored | IGNORED_BY_DEFAULT & !caught]
 }
 

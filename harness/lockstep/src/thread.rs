@@ -46,6 +46,8 @@ pub struct Thread {
     pub meter: ThreadMeter,
     /// The real core to which it is bound.
     pub core: Option<usize>,
+    /// Its `stat` in /proc, once that has been needed.
+    pub stat_file: Option<std::fs::File>,
 }
 
 /// A loop in which a thread waits for another without a system call.
@@ -127,6 +129,7 @@ impl Thread {
             pace: Pace::default(),
             meter: ThreadMeter::default(),
             core: None,
+            stat_file: None,
         }
     }
 }
