@@ -8,9 +8,7 @@
 //!
 //! The *key* of a timer is its number in [`World::timers`], which no process sees.
 
-use crate::call::{
-    Call, MICROSECOND, NANOSECOND, Outcome, Result, SECOND, fail, refuse, time_words,
-};
+use crate::call::{Call, MICROSECOND, NANOSECOND, Outcome, Result, SECOND, fail, time_words};
 use crate::file::Kind;
 use crate::procfs;
 use crate::thread::{Expiry, Timer};
@@ -64,7 +62,8 @@ impl World {
     }
 
     /// Sets the timer of `alarm`, which is `ITIMER_REAL`, and reports its old setting. The other
-    /// values of `which` count CPU time, which is not simulated, so they may only be disarmed.
+    /// values of `which` count CPU time. Computing takes none, so they never expire. PHP sets one for
+    /// each request.
     ///
     /// ```c
     /// int setitimer(int which, const struct itimerval *new_value, struct itimerval *old_value);
@@ -76,7 +75,11 @@ impl World {
 
         if which != ITIMER_REAL {
             let arms = new_value != 0 && call.thread.read(new_value + VALUE_OFFSET)? != [0, 0];
-            return if arms { refuse("a timer of CPU time") } else { Ok(Outcome::Pass) };
+            if arms {
+                self.notes.add_lacking(call, "timers of CPU time");
+            }
+            call.write_words(old_value, &[0; 4])?;
+            return Ok(Outcome::Unscheduled(0));
         }
         let key = self.alarm_timer(call);
         let setting = Setting::read(call, new_value, MICROSECOND, 0)?;
