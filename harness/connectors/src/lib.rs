@@ -28,6 +28,7 @@
 mod append;
 mod brokers;
 mod command;
+pub mod compression;
 mod connector;
 mod cookies;
 mod delimited;

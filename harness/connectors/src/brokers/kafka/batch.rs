@@ -1,8 +1,9 @@
 //! Record batches, the format in which Kafka takes, stores and returns records.
 
 use crate::brokers::binary::{Decoder, Encoder, malformed};
-use crate::rows;
+use crate::{compression, rows};
 use aftermath_core::application::{Message, Row};
+use std::borrow::Cow;
 use std::io;
 
 const MAGIC: u8 = 2;
@@ -30,8 +31,7 @@ pub enum Content {
 
 pub struct Record {
     pub offset: i64,
-    /// `None` in a compressed batch, whose records can only be counted.
-    pub row: Option<Row>,
+    pub row: Row,
 }
 
 /// A batch with one record, from a producer that is neither idempotent nor transactional.
@@ -99,21 +99,22 @@ fn decode(base_offset: i64, mut body: Decoder) -> io::Result<Batch> {
 
     let mut records = Vec::new();
     let mut marker = None;
-    if attributes & COMPRESSION != 0 {
-        let offsets = next_offset - count..next_offset;
-        records.extend(offsets.map(|offset| Record { offset, row: None }));
-    } else {
-        for _ in 0..count {
-            let mut record = Decoder::new(body.varint_bytes()?.ok_or_else(malformed)?);
-            let _attributes = record.u8()?;
-            let _timestamp_delta = record.varint()?;
-            let offset = base_offset + record.varint()?;
-            let key = record.varint_bytes()?;
-            if attributes & CONTROL == 0 {
-                records.push(Record { offset, row: Some(row_of(key, record.varint_bytes()?)) });
-            } else {
-                marker = marker_of(key);
-            }
+    let stored = body.take(body.remaining())?;
+    let expanded = match attributes & COMPRESSION {
+        0 => Cow::Borrowed(stored),
+        codec => Cow::Owned(compression::kafka_records(codec, stored)?),
+    };
+    let mut body = Decoder::new(&expanded);
+    for _ in 0..count {
+        let mut record = Decoder::new(body.varint_bytes()?.ok_or_else(malformed)?);
+        let _attributes = record.u8()?;
+        let _timestamp_delta = record.varint()?;
+        let offset = base_offset + record.varint()?;
+        let key = record.varint_bytes()?;
+        if attributes & CONTROL == 0 {
+            records.push(Record { offset, row: row_of(key, record.varint_bytes()?) });
+        } else {
+            marker = marker_of(key);
         }
     }
     let transaction = (attributes & TRANSACTIONAL != 0).then_some(producer);

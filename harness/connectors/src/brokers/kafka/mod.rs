@@ -189,13 +189,7 @@ impl Broker {
     /// The rows of one partition after the other, since their interleaving depends on timing.
     fn rows(&mut self, topic: &str) -> io::Result<Vec<Row>> {
         let records = self.logs(topic)?.iter().flat_map(PartitionLog::stable_records);
-        let rows: Option<Vec<Row>> = records.map(|record| record.row.clone()).collect();
-        rows.ok_or_else(|| {
-            io::Error::other(format!(
-                "the topic `{topic}` has compressed records, which aftermath cannot read; set \
-                 `compression.type` of the broker and of the topic to `uncompressed`"
-            ))
-        })
+        Ok(records.map(|record| record.row.clone()).collect())
     }
 
     /// A topic is in transit if a group consumes it, or if Kafka Streams keeps its state there.

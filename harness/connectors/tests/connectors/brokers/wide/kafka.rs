@@ -87,16 +87,19 @@ fn explains_what_it_cannot_do(kafka: &mut dyn Connector, python: &mut Python) {
     let outcome = send(kafka, "large", &message("a", &"x".repeat(1_100_000)));
     assert!(matches!(outcome, Err(SendError::Rejected(_))), "{outcome:?}");
 
-    // The recipe's broker stores a producer's compressed batch uncompressed, unless the topic objects.
+    // The broker compresses with Java's libraries, and keeps the batches of librdkafka as they are.
     python.run(
         "
-admin.create_topics([NewTopic('zipped', 1, config={'compression.type': 'gzip'})])['zipped'].result()
-zipping = Producer({**base, 'compression.type': 'gzip'})
-write(zipping, 'zipped', 'x' * 500)
-write(zipping, 'large', 'x' * 500)",
+for codec in 'gzip', 'snappy', 'lz4', 'zstd':
+    for name, by_broker, by_client in (codec, codec, 'none'), (codec + '-sent', 'producer', codec):
+        admin.create_topics([NewTopic(name, 1, config={'compression.type': by_broker})])[name].result()
+        write(Producer({**base, 'compression.type': by_client}), name, 'x' * 500)",
     );
-    assert!(rows(kafka, &topic("zipped")).contains("has compressed records"));
-    assert_eq!(rows(kafka, &topic("large")), format!("value={}", "x".repeat(500)));
+    for codec in ["gzip", "snappy", "lz4", "zstd"] {
+        for name in [codec, &format!("{codec}-sent")] {
+            assert_eq!(rows(kafka, &topic(name)), format!("value={}", "x".repeat(500)));
+        }
+    }
 }
 
 fn reads_more_than_one_fetch_returns(kafka: &mut dyn Connector, python: &mut Python) {
