@@ -52,6 +52,8 @@ pub struct Server {
     pub pending: Option<String>,
     /// Patterns with `*` for the names of keys, tables, queues or groups that hold no work.
     pub not_pending: Vec<String>,
+    /// Whether it runs from an image, and so with the user's settings in place of a recipe's.
+    pub is_from_image: bool,
     pub stand_in: StandIn,
 }
 

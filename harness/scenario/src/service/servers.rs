@@ -132,6 +132,7 @@ fn server(entry: &Entry, reader: &Reader, folder: &Path) -> Option<NamedServer> 
             .and_then(|text| entry.text("pending", text))
             .map(Into::into),
         not_pending: table.not_pending.clone(),
+        is_from_image: table.image.is_some(),
         stand_in: match recipe.protocol {
             Some(protocol) if protocol.is_stand_in() => stand_ins::read(entry, &table, protocol),
             _ => StandIn::default(),

@@ -157,6 +157,10 @@ impl Broker {
                 wait_for(address.timeout, || topics::start_offset(connection, topic, partition))?;
             }
         }
+        // By default a coordinator needs three brokers, which users change only for those that they use.
+        if address.server.is_from_image {
+            return Ok(());
+        }
         for coordinator in [Coordinator::Group, Coordinator::Transaction] {
             wait_for(address.timeout, || groups::find_coordinator(connection, coordinator))?;
         }
