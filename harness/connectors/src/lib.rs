@@ -83,8 +83,8 @@ pub fn to_server(host: &str, server: &Server, context: &Context) -> Box<dyn Conn
 /// The connector of an input. `server` is that of its nodes, if they are one.
 pub fn for_input(input: &Input, server: Option<&Server>, context: &Context) -> Box<dyn Connector> {
     match &input.destination {
-        Destination::Http { port, .. } => {
-            Box::new(http::client::Client::new(&input.nodes, *port, context))
+        Destination::Http { authority, port, .. } => {
+            Box::new(http::client::Client::new(&input.nodes, authority, *port, context))
         }
         Destination::Command(_) => Box::new(command::Scripts::new(context)),
         Destination::File(_) => Box::new(append::Appender::new(context)),
@@ -100,7 +100,9 @@ pub fn for_output(
 ) -> Box<dyn Connector> {
     let nodes = &output.nodes;
     match &output.source {
-        Source::Http { port, .. } => Box::new(http::client::Client::new(nodes, *port, context)),
+        Source::Http { authority, port, .. } => {
+            Box::new(http::client::Client::new(nodes, authority, *port, context))
+        }
         Source::Command(_) => Box::new(command::Scripts::new(context)),
         Source::Files(_) => Box::new(files::Files::new(output, context)),
         Source::Sqlite { file, .. } => Box::new(sql::sqlite::Sqlite::new(output, file, context)),

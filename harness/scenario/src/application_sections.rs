@@ -147,7 +147,8 @@ pub struct InputTable {
     /// The body of each message: a text, or a table that is sent as JSON. Default: the row as a JSON
     /// object.
     pub body: Option<Body>,
-    /// The fields of a URL-encoded form, which a request has instead of a `body`.
+    /// The fields of a form, which a request has instead of a `body`. It is URL-encoded, unless the
+    /// header `Content-Type` is "multipart/form-data".
     pub form: Option<Fields>,
     /// The key of each Kafka record, such as "{customer}". Default: none.
     pub key: Option<String>,
@@ -186,7 +187,7 @@ pub struct RequestTable {
     /// A text, or a table that is sent as JSON. Default: the row as a JSON object, and nothing in a
     /// login.
     pub body: Option<Body>,
-    /// The fields of a URL-encoded form, instead of a `body`.
+    /// The fields of a form, instead of a `body`.
     pub form: Option<Fields>,
     /// Its headers. Those of a flow also have the `headers` of their input.
     pub headers: Fields,

@@ -57,3 +57,4 @@ mod source_lines;
 mod template;
 mod third_parties;
 mod unwatched;
+mod uploads;

@@ -32,7 +32,10 @@ fn a_request_has_an_encoded_path_and_default_headers() {
     let http = "http = \"put http://api:8000/o/{n}?who={who}\"";
     let input = application(&with_input("http = \"http://api\"")).inputs.remove(0);
     assert_eq!(input.nodes, ["api1", "api2"]);
-    assert_eq!(input.destination, Destination::Http { method: "POST".into(), port: 80 });
+    assert_eq!(
+        input.destination,
+        Destination::Http { method: "POST".into(), authority: "api".into(), port: 80 }
+    );
     let request = message(http);
     assert_eq!(request.path, "/o/1?who=O%27Neil%20%5C%20%22%C3%A9%22");
     assert_eq!(request.headers["Idempotency-Key"], "orders-1");

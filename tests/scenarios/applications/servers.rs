@@ -126,7 +126,8 @@ fn the_files_that_a_scenario_names_are_part_of_its_content() {
 
 #[test]
 fn each_kind_of_output_is_read_at_its_nodes() {
-    let http = Source::Http { port: 8000, path: "/all?a=b%20c".into() };
+    let http =
+        Source::Http { authority: "api2:8000".into(), port: 8000, path: "/all?a=b%20c".into() };
     let sqlite = Source::Sqlite { file: "a.db".into(), query: "q".into() };
     for (keys, nodes, source) in [
         ("list = \"done\"", &["queue1"][..], Source::Channel(Channel::List("done".into()))),

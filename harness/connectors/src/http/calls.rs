@@ -27,7 +27,7 @@ pub struct Call {
     /// The path with its query.
     pub target: String,
     pub idempotency_key: Option<String>,
-    /// Whether the body is declared as a URL-encoded form.
+    /// Whether the body is declared as a form. One that came in parts is kept URL-encoded.
     pub is_form: bool,
     pub body: String,
 }

@@ -9,7 +9,9 @@ use super::wire::{self, Headers};
 use crate::connector::{Connector, Context, Reply, SendError, cannot_show, cannot_take};
 use crate::net;
 use aftermath_core::application::cells::is_beside;
-use aftermath_core::application::{Destination, Message, Reading, Row, Source};
+use aftermath_core::application::{BYTES_MARKER, Destination, Message, Reading, Row, Source};
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
 use percent_encoding::{AsciiSet, CONTROLS, utf8_percent_encode};
 use std::cell::Cell;
 use std::collections::BTreeMap;
@@ -23,12 +25,22 @@ const NOT_IN_PATH: &AsciiSet = &CONTROLS.add(b' ');
 /// The headers that say where a request ends, and that a scenario therefore cannot replace.
 const FRAMING_HEADERS: &[&str] = &["connection", "content-length", "transfer-encoding"];
 
+/// The statuses with which frameworks refuse a `Host`.
+const WRONG_HOST: [u16; 4] = [400, 403, 404, 421];
+
+/// The status of a server that knows no `HEAD`.
+const NOT_IMPLEMENTED: u16 = 501;
+
 /// The most characters of a response's body that an error shows.
 const SHOWN_LENGTH: usize = 300;
 
 pub struct Client {
     /// The nodes in the order in which they are tried.
     nodes: Vec<String>,
+    /// The `Host` that the URL gives.
+    authority: String,
+    /// Whether the program takes that, and not only the name of its node; `None` until it has shown.
+    takes_authority: Cell<Option<bool>>,
     port: u16,
     timeout: Duration,
     /// The further headers of an output, and whether they are needed.
@@ -43,9 +55,11 @@ struct Response {
 }
 
 impl Client {
-    pub fn new(nodes: &[String], port: u16, context: &Context) -> Client {
+    pub fn new(nodes: &[String], authority: &str, port: u16, context: &Context) -> Client {
         Client {
             nodes: nodes.to_vec(),
+            authority: authority.to_string(),
+            takes_authority: Cell::new(None),
             port,
             timeout: context.timeout,
             headers: BTreeMap::new(),
@@ -95,11 +109,54 @@ impl Client {
         }
     }
 
+    /// Sends a request with the `Host` of its URL. A scenario may also rely on the name of the node, by
+    /// writing it in a header such as `Origin`, or because its program allows no other.
     fn exchange(&self, node: &str, method: &str, message: &Message) -> Result<Response, SendError> {
-        let request = encode(&format!("{node}:{}", self.port), method, message)?;
+        let of_node = format!("{node}:{}", self.port);
+        let names_node =
+            message.headers.values().any(|value| value.contains(&format!("//{of_node}")));
+        if names_node || self.takes_authority.get() == Some(false) {
+            return self.exchange_as(&of_node, node, method, message);
+        }
+        let response = self.exchange_as(&self.authority, node, method, message)?;
+        if self.takes_authority.get().is_some() || has_host(message) || self.authority == of_node {
+            return Ok(response);
+        }
+        if response.status < 400 {
+            self.takes_authority.set(Some(true));
+        }
+        if !WRONG_HOST.contains(&response.status) {
+            return Ok(response);
+        }
+        // Where possible, requests without an effect find out whether the host was the reason.
+        let probe = Message { path: message.path.clone(), ..Message::default() };
+        let status_as = |host| match self.exchange_as(host, node, "HEAD", &probe) {
+            Ok(answer) => Ok(answer.status),
+            Err(_) => Err(SendError::NotDelivered(response.describe())),
+        };
+        let probed = status_as(&self.authority)?;
+        let may_be_host = probed == NOT_IMPLEMENTED
+            || probed == response.status && status_as(&of_node)? != response.status;
+        if !may_be_host {
+            self.takes_authority.set(Some(true));
+            return Ok(response);
+        }
+        let second = self.exchange_as(&of_node, node, method, message)?;
+        self.takes_authority.set(Some(second.status == response.status));
+        Ok(second)
+    }
+
+    fn exchange_as(
+        &self,
+        host: &str,
+        node: &str,
+        method: &str,
+        message: &Message,
+    ) -> Result<Response, SendError> {
+        let request = encode(host, method, message)?;
         let mut stream = self.connect(node)?;
         let deadline = Instant::now() + self.timeout;
-        stream.write_all(request.as_bytes())?;
+        stream.write_all(&request)?;
         Ok(read_response(&mut BufReader::new(Limited { stream, deadline }), method)?)
     }
 }
@@ -183,11 +240,15 @@ impl Response {
     }
 }
 
-fn encode(host: &str, method: &str, message: &Message) -> Result<String, SendError> {
+fn has_host(message: &Message) -> bool {
+    message.headers.keys().any(|name| name.eq_ignore_ascii_case("host"))
+}
+
+fn encode(host: &str, method: &str, message: &Message) -> Result<Vec<u8>, SendError> {
     let slash = if message.path.starts_with('/') { "" } else { "/" };
     let path = utf8_percent_encode(&message.path, NOT_IN_PATH);
     let mut request = format!("{method} {slash}{path} HTTP/1.1\r\n");
-    if !message.headers.keys().any(|name| name.eq_ignore_ascii_case("host")) {
+    if !has_host(message) {
         request.push_str(&format!("Host: {host}\r\n"));
     }
     for (name, value) in &message.headers {
@@ -198,10 +259,24 @@ fn encode(host: &str, method: &str, message: &Message) -> Result<String, SendErr
             request.push_str(&format!("{name}: {value}\r\n"));
         }
     }
-    if !message.body.is_empty() || !matches!(method, "GET" | "HEAD") {
-        request.push_str(&format!("Content-Length: {}\r\n", message.body.len()));
+    let body = bytes_of(&message.body)?;
+    if !body.is_empty() || !matches!(method, "GET" | "HEAD") {
+        request.push_str(&format!("Content-Length: {}\r\n", body.len()));
     }
-    Ok(format!("{request}Connection: close\r\n\r\n{}", message.body))
+    Ok([request.as_bytes(), b"Connection: close\r\n\r\n", &body].concat())
+}
+
+fn bytes_of(body: &str) -> Result<Vec<u8>, SendError> {
+    let mut bytes = Vec::new();
+    for (piece, is_encoded) in body.split(BYTES_MARKER).zip([false, true].into_iter().cycle()) {
+        if is_encoded {
+            let invalid = |error| SendError::Rejected(format!("a file is not in Base64: {error}"));
+            STANDARD.decode_vec(piece, &mut bytes).map_err(invalid)?;
+        } else {
+            bytes.extend(piece.as_bytes());
+        }
+    }
+    Ok(bytes)
 }
 
 fn read_response(reader: &mut impl BufRead, method: &str) -> io::Result<Response> {

@@ -8,6 +8,7 @@
 //! | `blanks` | completes such a request with them |
 //! | `pages` | turns the responses of an output into rows |
 //! | `stand_in` | the server that stands in for a third party's API |
+//! | `multipart` | the fields of a call that uploads a form |
 //! | `keys` | the idempotency keys that this server knows |
 //! | `errors` | the errors that it is told to give, and those that it has given for a key |
 //! | `calls` | the file of that server's calls, and outputs that are read from it |
@@ -17,6 +18,7 @@ pub mod calls;
 pub mod client;
 pub mod errors;
 mod keys;
+mod multipart;
 mod pages;
 mod reply;
 pub mod stand_in;

@@ -6,6 +6,7 @@
 use super::calls::{Call, FILE_NAME, SKIP_METHOD};
 use super::errors::{self, OrderedError};
 use super::keys::{Keys, Repetition};
+use super::multipart;
 use super::wire::{self, Headers};
 use crate::journal::Journal;
 use crate::listeners::{self, Ending, Listener, Service};
@@ -164,13 +165,15 @@ impl Api {
         }
         let body = wire::read_body(connection, &headers)?.unwrap_or_default();
         let key = self.settings.idempotency_header.as_ref().and_then(|name| headers.get(name));
+        let uploaded = multipart::as_form(&headers, &body);
         let call = Call {
             skipped: None,
             method: method.to_string(),
             target: target.to_string(),
             idempotency_key: key.filter(|key| !key.is_empty()).map(String::from),
-            is_form: headers.mentions("content-type", "x-www-form-urlencoded"),
-            body: rows::text_of(&body),
+            is_form: uploaded.is_some()
+                || headers.mentions("content-type", "x-www-form-urlencoded"),
+            body: uploaded.unwrap_or_else(|| rows::text_of(&body)),
         };
         let keeps_connection =
             parsed.version == Some(1) && !headers.mentions("connection", "close");

@@ -27,12 +27,15 @@ pub fn answer(response: &str) -> (u16, JoinHandle<String>) {
 }
 
 pub fn post(port: u16) -> Destination {
-    Destination::Http { method: "POST".to_string(), port }
+    Destination::Http { method: "POST".to_string(), authority: "api".to_string(), port }
 }
 
 fn outcome_of(response: &str) -> Result<(), SendError> {
     let destination = post(answer(response).0);
-    Folder::new().input(&[HOST], &destination).send(&destination, &message("{}"))
+    // The server answers only once, so the client must not ask it which host it takes.
+    let mut request = message("{}");
+    request.headers.insert("Host".to_string(), "api".to_string());
+    Folder::new().input(&[HOST], &destination).send(&destination, &request)
 }
 
 #[test]
@@ -87,10 +90,8 @@ fn a_refused_request_is_not_delivered_and_the_next_node_gets_the_next_one() {
     let Err(NotDelivered(text)) = connector.send(&post(port), &order) else { panic!("delivered") };
     assert_has(text, &format!("cannot connect to 127.0.0.2:{port}"));
     assert_eq!(connector.send(&post(port), &order), Ok(()));
-    let expected = format!(
-        "POST /a%20b/%2F?n=1 HTTP/1.1\r\nHost: {HOST}:{port}\r\nIdempotency-Key: k\r\n\
-         Content-Length: 2\r\nConnection: close\r\n\r\né"
-    );
+    let expected = "POST /a%20b/%2F?n=1 HTTP/1.1\r\nHost: api\r\nIdempotency-Key: k\r\n\
+         Content-Length: 2\r\nConnection: close\r\n\r\né";
     assert_eq!(server.join().unwrap(), expected);
 
     order.headers.insert("Note".to_string(), "two\r\nlines".to_string());
@@ -115,7 +116,11 @@ fn an_output_is_the_body_of_a_successful_response() {
         ("HTTP/1.0 200 OK\r\n\r\n{\"count\":2,\"results\":[{\"n\":1},{\"n\":2}]}", "n=1 | n=2"),
         ("HTTP/1.1 302 Found\r\nContent-Length: 0\r\n\r\n", "error: HTTP status 302"),
     ] {
-        let source = Source::Http { port: answer(response).0, path: "/".to_string() };
+        let source = Source::Http {
+            authority: "api".to_string(),
+            port: answer(response).0,
+            path: "/".to_string(),
+        };
         assert_eq!(Folder::new().read(&[HOST], &source), rows);
     }
 }
@@ -124,7 +129,11 @@ fn an_output_is_the_body_of_a_successful_response() {
 /// why some are missing, and the requested paths.
 fn read_pages(responses: &[&str]) -> (String, Vec<String>) {
     let listener = TcpListener::bind((HOST, 0)).unwrap();
-    let source = Source::Http { port: listener.local_addr().unwrap().port(), path: "/o".into() };
+    let source = Source::Http {
+        authority: "api".to_string(),
+        port: listener.local_addr().unwrap().port(),
+        path: "/o".into(),
+    };
     let responses: Vec<String> = responses.iter().map(ToString::to_string).collect();
     let server = thread::spawn(move || {
         let serve = |response: String| {

@@ -133,6 +133,8 @@ pub struct Input {
 pub enum Destination {
     Http {
         method: String,
+        /// The host of the URL, with its port if that is written.
+        authority: String,
         port: u16,
     },
     Channel(Channel),
@@ -143,6 +145,9 @@ pub enum Destination {
     /// A file below `$RUN/`, to which each body is appended as a line.
     File(String),
 }
+
+/// In the body of a request, each pair of these encloses bytes in Base64, which are sent decoded.
+pub const BYTES_MARKER: &str = "~aftermath-bytes~";
 
 /// A place in a broker that takes and holds records.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -298,6 +303,7 @@ pub enum Source {
     Command(String),
     /// A `GET` that returns the rows.
     Http {
+        authority: String,
         port: u16,
         path: String,
     },

@@ -21,7 +21,8 @@ fn application() -> Application {
         body: format!(r#"{{"n": {n}, "amount": 5}}"#),
         flow: None,
     };
-    let destination = Destination::Http { method: "POST".into(), port: 80 };
+    let destination =
+        Destination::Http { method: "POST".into(), authority: "api".into(), port: 80 };
     let nodes = vec!["shop1".into()];
     Application {
         inputs: vec![Input {

@@ -239,12 +239,14 @@ fn located(entry: &Entry, place: &str, key: &str) -> String {
 
 fn target(text: &str, previous: Option<&Target>, spec: &ClusterSpec) -> Result<Target, Problem> {
     let (method, url) = places::method_and_url(text);
-    if let Some(Target { nodes, destination: Destination::Http { port, .. }, .. }) = previous
+    if let Some(Target { nodes, destination: Destination::Http { authority, port, .. }, .. }) =
+        previous
         && url.starts_with(['/', '{'])
     {
         return Ok(Target::of_request(places::Request {
             method,
             nodes: nodes.clone(),
+            authority: authority.clone(),
             port: *port,
             path: url.to_string(),
         }));

@@ -1,5 +1,6 @@
 //! The message that an input makes of a row.
 
+use super::multipart;
 use super::places::Request;
 use super::rows::InputRow;
 use super::template;
@@ -33,7 +34,8 @@ pub type Located = (String, Problem);
 impl Target {
     pub fn of_request(request: Request) -> Target {
         let method = request.method.unwrap_or_else(|| "POST".to_string());
-        let destination = Destination::Http { method, port: request.port };
+        let destination =
+            Destination::Http { method, authority: request.authority, port: request.port };
         Target { nodes: request.nodes, destination, protocol: None, path: request.path }
     }
 
@@ -91,6 +93,10 @@ pub fn of_row(table: &InputTable, target: &Target, row: &InputRow) -> Result<Mes
             headers.insert(name.clone(), value);
         }
     }
+    if is_multipart(table) {
+        headers.retain(|name, _| !name.eq_ignore_ascii_case("content-type"));
+        headers.insert("Content-Type".to_string(), multipart::content_type());
+    }
     let is_command = matches!(target.destination, Destination::Command(_));
     let forbidden: &[char] = if is_command { &['\0'] } else { &['\0', '\r', '\n'] };
     if let Some((name, _)) = headers.iter().find(|(_, value)| value.contains(forbidden)) {
@@ -118,7 +124,8 @@ fn body(table: &InputTable, target: &Target, row: &InputRow) -> Result<String, L
         return template::sql(statement, row, is_mysql).map_err(at("sql"));
     }
     if let Some(fields) = &table.form {
-        return template::form(&fields.0, row).map_err(at("form"));
+        let encode = if is_multipart(table) { multipart::body } else { template::form };
+        return encode(&fields.0, row).map_err(at("form"));
     }
     match (&table.body, &target.destination) {
         (Some(Body::Text(text)), _) if has_typographic_key(text) => {
@@ -132,6 +139,13 @@ fn body(table: &InputTable, target: &Target, row: &InputRow) -> Result<String, L
         }
         (None, _) => Ok(row.json.clone()),
     }
+}
+
+fn is_multipart(table: &InputTable) -> bool {
+    let mut types =
+        table.headers.0.iter().filter(|(name, _)| name.eq_ignore_ascii_case("content-type"));
+    table.form.is_some()
+        && types.any(|(_, value)| plain(value).eq_ignore_ascii_case(multipart::TYPE))
 }
 
 /// Whether a body would be a JSON object if an editor had not replaced its quotes.

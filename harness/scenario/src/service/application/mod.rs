@@ -21,6 +21,7 @@ mod discovered;
 mod flows;
 mod inputs;
 mod messages;
+mod multipart;
 mod outputs;
 mod places;
 pub mod redelivery;

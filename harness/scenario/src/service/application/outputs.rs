@@ -161,7 +161,7 @@ fn http(text: &str, spec: &ClusterSpec) -> Result<(Vec<String>, Source), Problem
         return Err(problem.help("write only the URL, or use `command`"));
     }
     let path = template::path_without_placeholders(&request.path)?;
-    Ok((request.nodes, Source::Http { port: request.port, path }))
+    Ok((request.nodes, Source::Http { authority: request.authority, port: request.port, path }))
 }
 
 /// The nodes in whose folders files are looked for.

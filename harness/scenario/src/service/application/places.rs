@@ -100,6 +100,7 @@ pub struct Request {
     /// The method, if one is written.
     pub method: Option<String>,
     pub nodes: Vec<String>,
+    pub authority: String,
     pub port: u16,
     /// The path with its query, as it is written.
     pub path: String,
@@ -157,5 +158,5 @@ pub fn request(text: &str, spec: &ClusterSpec) -> Result<Request, Problem> {
         None => spec.server_at(&nodes[0]).map_or(80, |server| server.port),
     };
     let path = if path.starts_with('/') { path.to_string() } else { format!("/{path}") };
-    Ok(Request { method, nodes, port, path })
+    Ok(Request { method, nodes, authority: authority.to_string(), port, path })
 }
