@@ -1,9 +1,13 @@
 //! The container image from which the nodes of a role run.
 
+use aftermath_units::Nanos;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::fmt;
 use std::path::PathBuf;
+
+/// As the `ready` of a role, it stands for the health check of the role's image.
+pub const OWN_HEALTH_CHECK: &str = "HEALTHCHECK";
 
 /// What a scenario says about an image.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
@@ -14,6 +18,14 @@ pub struct Image {
     pub entrypoint: Option<String>,
     pub workdir: Option<String>,
     pub volumes: Vec<Volume>,
+    /// Replaces the image's stop signal.
+    pub stop_signal: Option<String>,
+    /// The time between the stop signal and SIGKILL, if it is not the usual one.
+    pub grace_ns: Option<Nanos>,
+    /// Whether the program is not process 1 itself, as with `docker run --init`.
+    pub has_init: bool,
+    /// The keys of a Compose file that could change a verdict, and have no effect here.
+    pub ignored: Vec<String>,
     /// Set by the backend once it has found the image.
     pub unpacked: Option<Unpacked>,
 }
@@ -31,6 +43,9 @@ pub struct Unpacked {
     pub volumes: Vec<Volume>,
     pub uid: u32,
     pub gid: u32,
+    /// Whether Docker would start it as root, so that it may change its user.
+    pub may_change_user: bool,
+    pub has_init: bool,
     pub stop_signal: i32,
     pub has_shell: bool,
     /// The files in which its programs have their certificate authorities.
@@ -53,13 +68,15 @@ pub enum VolumeSource {
     Shared(String),
     /// A copy of this file or folder of the machine, which is absolute or relative to `$HERE`.
     Bind(String),
+    /// A `tmpfs`, which is empty at each start.
+    Memory,
 }
 
 /// As a scenario and a Compose file write it.
 impl fmt::Display for Volume {
     fn fmt(&self, formatter: &mut fmt::Formatter) -> fmt::Result {
         match &self.source {
-            VolumeSource::Own => formatter.write_str(&self.target),
+            VolumeSource::Own | VolumeSource::Memory => formatter.write_str(&self.target),
             VolumeSource::Shared(source) | VolumeSource::Bind(source) => {
                 write!(formatter, "{source}:{}", self.target)
             }
@@ -117,6 +134,16 @@ pub fn script_of_words(words: &[String]) -> String {
         }
     };
     words.iter().map(quoted).collect::<Vec<_>>().join(" ")
+}
+
+/// The script for the `test` of a health check; `None` if that turns the check off.
+pub fn script_of_health_check(test: &[String]) -> Option<String> {
+    match test {
+        [_] | [] => None,
+        [form, words @ ..] if form == "CMD" => Some(script_of_words(words)),
+        [form, words @ ..] if form == "CMD-SHELL" => Some(words.join(" ")),
+        _ => None,
+    }
 }
 
 #[cfg(test)]

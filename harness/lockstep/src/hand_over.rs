@@ -7,7 +7,7 @@
 
 use crate::procfs;
 use crate::supervisor::HostProcess;
-use crate::thread::{Origin, Thread};
+use crate::thread::{Containment, Origin, Thread};
 use crate::world::World;
 use aftermath_interpose::trace::step::Tracee;
 use libc::{EINTR, SIGSTOP};
@@ -26,9 +26,12 @@ impl World {
     fn hand_over(&self) -> io::Result<Vec<HostProcess>> {
         let mut handed_over = Vec::new();
         for (id, process) in &self.processes {
-            let Some(host) = process.host.filter(|_| process.origin != Origin::Agent) else {
+            let Some(host) = process.host else { continue };
+            if process.origin == Origin::Agent
+                || matches!(process.containment, Containment::Relay { .. })
+            {
                 continue;
-            };
+            }
             for thread in &process.threads {
                 detach_stopped(*thread, &self.threads[thread])?;
             }

@@ -3,10 +3,11 @@
 //! The time of a process reaches its parent only if the parent waits for it. When the agent of a
 //! host dies, the kernel kills the rest of its PID namespace, and discards those processes without
 //! a wait. But it does wait for those that are zombies already. So the tracer kills the processes
-//! of a host just before their agent, while nothing else runs.
+//! of a host just before their agent, while nothing else runs. The same holds for process 1 of a
+//! container.
 
 use crate::call::{Call, Failure, Outcome, Result};
-use crate::thread::Origin;
+use crate::thread::{Containment, Origin, Process};
 use crate::world::World;
 use aftermath_interpose::trace::step::{self, Tracee};
 use libc::{SIGKILL, SYS_kill};
@@ -14,14 +15,17 @@ use rustix::process::{Pid, Signal, kill_process};
 use std::{fs, io};
 
 impl World {
-    /// Ends the calling process. If that is an agent, its host ends first.
+    /// Ends the calling process. If that is an agent or process 1 of a container, the others end first.
     ///
     /// ```c
     /// void exit_group(int status);
     /// ```
     pub fn sys_exit_group(&mut self, call: &Call) -> Result {
-        if self.process(call.process).origin == Origin::Agent {
+        let Process { origin, containment, host, .. } = self.processes[&call.process];
+        if origin == Origin::Agent {
             self.empty_host(call.process).map_err(Failure::untraceable)?;
+        } else if containment == Containment::First {
+            self.kill_in_container(host, Containment::Inside).map_err(Failure::untraceable)?;
         }
         Ok(Outcome::Pass)
     }
@@ -58,12 +62,24 @@ impl World {
 
     /// Kills the processes that would die with an agent.
     fn empty_host(&mut self, agent: Tracee) -> io::Result<()> {
+        let host = self.processes.get(&agent).and_then(|process| process.host);
+        self.kill_in_container(host, Containment::Inside)?;
+        self.kill_in_container(host, Containment::First)?;
         let namespace = |id: Tracee| fs::read_link(id.file("ns/pid")).ok();
         let Some(own) = namespace(agent) else { return Ok(()) };
         let others = self.processes.keys().copied().filter(|id| *id != agent);
         let members: Vec<Tracee> =
             others.filter(|id| namespace(*id).as_ref() == Some(&own)).collect();
         self.kill_all(&members)
+    }
+
+    fn kill_in_container(&mut self, host: Option<usize>, which: Containment) -> io::Result<()> {
+        let chosen =
+            self.processes.iter().filter(|(_, it)| (it.host, it.containment) == (host, which));
+        match &Vec::from_iter(chosen.map(|(id, _)| *id))[..] {
+            [] => Ok(()),
+            members => self.kill_all(members),
+        }
     }
 
     fn kill_all(&mut self, processes: &[Tracee]) -> io::Result<()> {

@@ -4,6 +4,7 @@
 use crate::call::{Call, Failure, OnSignal, Result, refuse, time_words};
 use crate::file::Kind;
 use crate::procfs;
+use crate::thread::Containment;
 use crate::world::World;
 use aftermath_interpose::trace::step::Tracee;
 use libc::*;
@@ -76,6 +77,10 @@ impl World {
         Ok(())
     }
 
+    fn is_first(&self, process: Tracee) -> bool {
+        self.processes[&process].containment == Containment::First
+    }
+
     fn mask(&self, id: Tracee) -> io::Result<u64> {
         match self.threads[&id].wait.mask_at {
             0 => id.blocked_signals(),
@@ -85,11 +90,18 @@ impl World {
 
     /// The kernel is about to deliver this signal.
     pub fn take_signal(&mut self, id: Tracee, signal: c_int) -> Result<()> {
+        let process = self.threads[&id].process;
         let may_stop = matches!(signal, SIGSTOP | SIGTSTP | SIGTTIN | SIGTTOU);
         if may_stop && actions(id).iter().all(|set| set & bit(signal) == 0) {
             return refuse("job control");
         }
-        self.refresh_signals(self.threads[&id].process)?;
+        // The kernel lets no traced process 1 die of a bad instruction, which it would repeat forever.
+        let is_fault = matches!(signal, SIGSEGV | SIGBUS | SIGILL | SIGFPE | SIGTRAP);
+        if is_fault && self.is_first(process) && actions(id)[0] & bit(signal) == 0 {
+            id.signal(process, SIGKILL)?;
+            return Err(Failure::Gone);
+        }
+        self.refresh_signals(process)?;
         Ok(())
     }
 
@@ -101,7 +113,11 @@ impl World {
             return Ok(None);
         }
         let open = (id.pending_signals(false)? | id.pending_signals(true)?) & !self.mask(id)?;
-        if open == 0 || open & !actions(id)[1] == 0 {
+        if open == 0 {
+            return Ok(None);
+        }
+        let [caught, ignored] = actions(id);
+        if open & if self.is_first(call.process) { caught } else { !ignored } == 0 {
             return Ok(None);
         }
         self.report_time_left(call)?;

@@ -159,12 +159,50 @@ impl Origin {
     }
 }
 
+/// Where a process stands towards the container of its host, which has a PID namespace of its own.
+#[derive(Clone, Copy, PartialEq, Eq, Default)]
+pub enum Containment {
+    #[default]
+    Outside,
+    /// It is a copy of the agent that only waits for its child, which joins or begins the container.
+    Relay {
+        joins: bool,
+    },
+    /// It is process 1, which the kernel spares each signal that it does not handle.
+    First,
+    Inside,
+}
+
+impl Containment {
+    pub fn of_child(self) -> Containment {
+        match self {
+            Containment::Outside => Containment::Outside,
+            Containment::Relay { joins: false } => Containment::First,
+            Containment::Relay { joins: true } | Containment::First | Containment::Inside => {
+                Containment::Inside
+            }
+        }
+    }
+}
+
+/// The real, the effective and the saved ids that a process believes to have.
+#[derive(Clone, Copy)]
+pub struct Ids {
+    pub user: [u32; 3],
+    pub group: [u32; 3],
+    /// Whether it may still become any user.
+    pub is_privileged: bool,
+}
+
 #[derive(Default)]
 pub struct Process {
     pub host: Option<usize>,
     pub origin: Origin,
     /// Whether it is an agent, or a copy of one that has loaded no other program.
     pub runs_agent_code: bool,
+    pub containment: Containment,
+    /// Set once it or an ancestor has changed its user or its group.
+    pub ids: Option<Ids>,
     pub parent: Option<Tracee>,
     pub threads: BTreeSet<Tracee>,
     /// All simulated descriptors, and the real ones that it has used.

@@ -49,6 +49,18 @@ pub struct ServerTable {
     pub workdir: Option<String>,
     /// Further volumes of the `image`, as in `[[nodes]]`.
     pub volumes: Vec<String>,
+    /// Folders of the `image` that are in memory, and empty at each start.
+    pub tmpfs: Vec<String>,
+    /// Replaces the stop signal of the `image`.
+    #[schemars(example = &"SIGQUIT")]
+    pub stop_signal: Option<String>,
+    /// The time between the stop signal of the `image` and SIGKILL, when a sweep stops a node. The
+    /// default is 10s.
+    pub grace: Option<Span>,
+    /// Whether another process is process 1 of the `image`, as with `docker run --init`.
+    pub init: bool,
+    /// Keys of a Compose file that have no effect on the `image`. Each verdict names them.
+    pub ignored: Vec<String>,
     /// Environment variables for the `image`.
     pub vars: Vars,
     /// Replaces the user of the `image`.

@@ -6,6 +6,7 @@ use aftermath_core::check::{Consumers, DataType, Isolation, Keys, Model};
 use aftermath_core::claims::Claims;
 use aftermath_core::cluster::{Action, ClientSpec, FinalRead, HOSTS_MAX, RANDOM, Role};
 use aftermath_core::computing::Computing;
+use aftermath_core::image::VolumeSource;
 use aftermath_core::workload::{self, Burst};
 use aftermath_record::words::list;
 use aftermath_systems::protocol::Nanos;
@@ -223,6 +224,21 @@ pub struct Nodes {
     /// and "./conf:/etc/app" is a copy of your files.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub volumes: Vec<String>,
+    /// Folders of the `image` that are in memory, and empty at each start.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub tmpfs: Vec<String>,
+    /// Replaces the stop signal of the `image`.
+    #[schemars(example = &"SIGQUIT")]
+    pub stop_signal: Option<String>,
+    /// The time between the stop signal of the `image` and SIGKILL, when a sweep stops a node. The
+    /// default is 10s.
+    pub grace: Option<Span>,
+    /// Whether another process is process 1 of the `image`, as with `docker run --init`.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub init: bool,
+    /// Keys of a Compose file that have no effect on the `image`. Each verdict names them.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub ignored: Vec<String>,
     /// Environment variables for this role only. They replace those of `[vars]`.
     #[serde(skip_serializing_if = "Vars::is_empty")]
     pub vars: Vars,
@@ -266,6 +282,9 @@ impl Nodes {
     /// The table that describes a role.
     pub fn of(role: &Role) -> Nodes {
         let image = role.image.as_ref();
+        let volumes = image.into_iter().flat_map(|image| &image.volumes);
+        let (tmpfs, volumes): (Vec<_>, Vec<_>) =
+            volumes.partition(|volume| volume.source == VolumeSource::Memory);
         let role = role.clone();
         Nodes {
             role: role.name,
@@ -274,7 +293,12 @@ impl Nodes {
             image: image.map(|image| image.reference.clone()),
             entrypoint: image.and_then(|image| image.entrypoint.clone()),
             workdir: image.and_then(|image| image.workdir.clone()),
-            volumes: image.iter().flat_map(|it| &it.volumes).map(ToString::to_string).collect(),
+            volumes: volumes.into_iter().map(ToString::to_string).collect(),
+            tmpfs: tmpfs.into_iter().map(ToString::to_string).collect(),
+            stop_signal: image.and_then(|image| image.stop_signal.clone()),
+            grace: image.and_then(|image| image.grace_ns).map(Time),
+            init: image.is_some_and(|image| image.has_init),
+            ignored: image.map_or(Vec::new(), |image| image.ignored.clone()),
             vars: Vars(role.variables.into_iter().map(|(name, it)| (name, it.into())).collect()),
             hosts: role.hosts,
             once: role.is_once,

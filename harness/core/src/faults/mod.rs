@@ -2,7 +2,7 @@
 //! write the file and its line below.
 
 use crate::seed::Draw;
-use crate::units::Share;
+use crate::units::{Share, Time};
 use aftermath_units::FaultKind;
 use aftermath_units::Nanos;
 use schemars::{JsonSchema, Schema, SchemaGenerator};
@@ -174,6 +174,11 @@ impl FaultSettings {
     /// An `error-reply` to a call that has taken effect.
     pub fn error_after_effect() -> FaultSettings {
         FaultSettings::ErrorReply(error_reply::ErrorReply { after_effect: true })
+    }
+
+    /// A `process-stop` with this grace period.
+    pub fn stop_within(grace_ns: Nanos) -> FaultSettings {
+        FaultSettings::ProcessStop(process_stop::ProcessStop { grace: Time(grace_ns) })
     }
 
     /// A slow link or a redelivery that hits every message, with this delay. Other kinds stay as they are.

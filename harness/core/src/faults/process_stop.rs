@@ -13,7 +13,7 @@ use smart_default::SmartDefault;
 pub struct ProcessStop {
     /// The time between SIGTERM and SIGKILL.
     #[default(Span::ms(10_000))]
-    grace: Span,
+    pub(super) grace: Span,
 }
 
 impl Fault for ProcessStop {

@@ -12,6 +12,7 @@
 //! | `changes` | the writes that are syncs too, and the calls that cut files |
 //! | `clock`, `vdso`, `waits` | a clock of the processes' own: its value, reading it, waiting for it |
 //! | `fork` | starting a process without loading a program |
+//! | `container` | changes of user that only seem to happen, and commands that join a container |
 //! | `step/` | the means for a tracer that runs one thread at a time, in virtual time |
 
 #![allow(clippy::disallowed_types, clippy::disallowed_methods, reason = "it runs in real time")]
@@ -19,6 +20,7 @@
 pub mod arch;
 mod changes;
 mod clock;
+pub mod container;
 mod filter;
 mod fork;
 #[cfg(all(any(target_arch = "x86_64", target_arch = "aarch64"), target_env = "gnu"))]

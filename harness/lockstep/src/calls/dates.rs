@@ -55,6 +55,7 @@ impl World {
             set_date_at(&mut words, field, date);
         }
         call.write_words(statbuf, &words)?;
+        self.show_owner(call, statbuf + layouts::stat::OWNER as u64)?;
         Ok(Outcome::Unscheduled(0))
     }
 
@@ -74,6 +75,7 @@ impl World {
         const CTIME: usize = 12;
         const MTIME: usize = 14;
         const DEV_MAJOR_AND_MINOR: usize = 17;
+        const OWNER_BYTE: u64 = 20;
         let statxbuf = call.pointer(4);
 
         if self.may_see_real_dates(call) {
@@ -93,6 +95,7 @@ impl World {
         }
         set_date_at(&mut words, BTIME, START_DATE);
         call.write_words(statxbuf, &words)?;
+        self.show_owner(call, statxbuf + OWNER_BYTE)?;
         Ok(Outcome::Unscheduled(0))
     }
 

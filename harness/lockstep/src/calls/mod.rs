@@ -55,12 +55,13 @@ mod sockets;
 mod timers;
 mod transfer;
 mod unix;
+mod users;
 mod waits;
 
 use crate::call::{Call, Failure, OnSignal, Outcome, Result, refuse};
 use crate::stops::sends_signal;
 use crate::supervisor::Answer;
-use crate::thread::Origin;
+use crate::thread::{Containment, Origin};
 use crate::world::World;
 use aftermath_interpose::trace::ASK;
 use aftermath_interpose::trace::arch::calls::*;
@@ -142,8 +143,14 @@ impl World {
             SYS_flock => self.sys_flock(call),
             SYS_msgsnd | SYS_msgrcv => self.sys_msgsnd_or_msgrcv(call),
             SYS_semop | SYS_semtimedop => self.sys_semop(call),
-            SYS_unshare => sys_unshare(call),
-            SYS_setns => change_namespace(call),
+            SYS_unshare => self.change_namespaces(call, call.int(0)),
+            SYS_setns => self.change_namespaces(call, call.int(1)),
+
+            SYS_getuid | SYS_geteuid | SYS_getresuid | SYS_getgid | SYS_getegid | SYS_getresgid => {
+                self.sys_getuid(call)
+            }
+            SYS_setuid | SYS_setreuid | SYS_setresuid | SYS_setgid | SYS_setregid
+            | SYS_setresgid => self.sys_setuid(call),
 
             number if sends_signal(number) => self.sys_kill(call),
             SYS_rt_sigaction => self.sys_rt_sigaction(call),
@@ -164,6 +171,7 @@ impl World {
             SYS_adjtimex | SYS_clock_adjtime => self.sys_adjtimex(call),
             SYS_statfs | SYS_fstatfs => self.sys_statfs(call),
 
+            SYS_seccomp if self.processes[&call.process].runs_agent_code => Ok(Outcome::Pass),
             ASK => self.ask_supervisor(call),
             _ => self.answer_unknown(call),
         }
@@ -228,25 +236,27 @@ impl World {
         }
         Ok(Outcome::Done(0))
     }
-}
 
-/// Gives the caller its own copy of what it shares with others. The tracer keeps one network for
-/// each host and one table of descriptors for each process, so a host must go on sharing those.
-///
-/// ```c
-/// int unshare(int flags);
-/// ```
-fn sys_unshare(call: &Call) -> Result {
-    let flags = call.int(0);
-
-    if flags & (CLONE_NEWNET | CLONE_FILES) == 0 {
+    /// Gives the caller its own copy of what it shares with others, or lets it join their namespaces.
+    /// The tracer keeps one network for each host and one table of descriptors for each process, so a
+    /// host must go on sharing those. Only the controller and an agent may join a namespace.
+    ///
+    /// ```c
+    /// int unshare(int flags);
+    /// int setns(int fd, int flags);
+    /// ```
+    fn change_namespaces(&mut self, call: &Call, flags: c_int) -> Result {
+        if call.host.is_none() {
+            return Ok(Outcome::Pass);
+        }
+        let process = self.process(call.process);
+        let joins = call.number == SYS_setns;
+        if flags & (CLONE_NEWNET | CLONE_FILES) != 0 || joins && !process.runs_agent_code {
+            return refuse("a namespace of its own");
+        }
+        if process.runs_agent_code && flags & CLONE_NEWPID != 0 {
+            process.containment = Containment::Relay { joins };
+        }
         Ok(Outcome::Pass)
-    } else {
-        change_namespace(call)
     }
-}
-
-/// Lets only the controller change its namespaces, which it does to set the hosts up.
-fn change_namespace(call: &Call) -> Result {
-    if call.host.is_none() { Ok(Outcome::Pass) } else { refuse("a namespace of its own") }
 }

@@ -89,6 +89,16 @@ fn file_outside_volumes(node: &Node, image: &Unpacked) -> Option<String> {
     Some(printable(&file.display().to_string()))
 }
 
+/// Notes the keys of a Compose file that the roles lack.
+pub fn note_ignored_keys(run: &Run) {
+    for role in &run.spec.roles {
+        if let Some(image) = role.image.as_ref().filter(|image| !image.ignored.is_empty()) {
+            let keys = printable(&image.ignored.join(", "));
+            run.note(format!("{} ran without these settings of Compose: {keys}", role.name));
+        }
+    }
+}
+
 /// Notes the files outside their disks that nodes are writing. The load begins now.
 pub fn note_files_outside(run: &Run) {
     for node in &run.nodes {

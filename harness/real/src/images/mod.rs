@@ -27,6 +27,7 @@ use crate::error::{Error, Result};
 use crate::os::text::printable;
 use aftermath_core::cluster::ClusterSpec;
 use aftermath_core::finding::ImageChoice;
+use aftermath_core::image::OWN_HEALTH_CHECK;
 use std::collections::BTreeMap;
 use std::io;
 use std::path::Path;
@@ -50,6 +51,9 @@ pub fn unpack_all(spec: &ClusterSpec, is_bundle: fn(&Path) -> bool) -> Result<Cl
         let stored = &found[&image.reference];
         let mut applied = settings::apply(stored, role, image).map_err(failed)?;
         applied.bundles.extend(stored.certificates.iter().filter(|path| is_bundle(path)).cloned());
+        if role.ready.as_deref() == Some(OWN_HEALTH_CHECK) {
+            role.ready = Some(settings::health_check(stored).map_err(failed)?);
+        }
         role.image.as_mut().expect("it has one").unpacked = Some(applied);
     }
     Ok(unpacked)

@@ -3,7 +3,9 @@
 use super::store::Stored;
 use super::tree;
 use aftermath_core::cluster::Role;
-use aftermath_core::image::{Image, Unpacked, Volume, VolumeSource, plain_words};
+use aftermath_core::image::{
+    Image, Unpacked, Volume, VolumeSource, plain_words, script_of_health_check,
+};
 use nix::sys::signal::Signal;
 use std::collections::BTreeMap;
 use std::fs;
@@ -43,10 +45,21 @@ pub fn apply(stored: &Stored, role: &Role, image: &Image) -> io::Result<Unpacked
         volumes,
         uid: account.uid,
         gid: account.gid,
-        stop_signal: stop_signal(stored.settings.stop_signal.as_deref())?,
+        may_change_user: role.uid.map_or(is_root(user_and_group(stored).0), |uid| uid == 0),
+        has_init: image.has_init,
+        stop_signal: stop_signal(
+            image.stop_signal.as_ref().or(stored.settings.stop_signal.as_ref()),
+        )?,
         has_shell,
         bundles: Vec::new(),
     })
+}
+
+/// The script of the image's own health check.
+pub fn health_check(stored: &Stored) -> io::Result<String> {
+    let test = stored.settings.healthcheck.as_ref().and_then(|check| check.test.as_ref());
+    let script = test.and_then(|test| script_of_health_check(test));
+    script.ok_or_else(|| io::Error::other("it has no health check; write a script as `ready`"))
 }
 
 fn arguments(
@@ -101,20 +114,19 @@ fn volumes(stored: &Stored, image: &Image) -> io::Result<Vec<Volume>> {
         .collect())
 }
 
-/// The one user of the node. An entrypoint that starts as root only hands its data folder to another
+/// The one real user of the node. An entrypoint that starts as root only hands its data folder to another
 /// user and becomes that user, so the owner of that folder stands in for root.
 fn account(stored: &Stored, role: &Role, volumes: &[Volume], workdir: &str) -> io::Result<Account> {
     let passwd = fs::read_to_string(tree::locate(&stored.root, "/etc/passwd")?).unwrap_or_default();
     let mut accounts = passwd.lines().filter_map(parse_account);
-    let user = stored.settings.user.as_deref().unwrap_or_default();
-    let (user, group) = user.split_once(':').unwrap_or((user, ""));
+    let (user, group) = user_and_group(stored);
     let mut data_folders: Vec<&str> = volumes.iter().map(|volume| volume.target.as_str()).collect();
     if role.server.is_some() {
         data_folders.push(workdir);
     }
     let uid = match (role.uid, user) {
         (Some(uid), _) => uid,
-        (None, "" | "0" | "root") => {
+        (None, name) if is_root(name) => {
             let owner = data_folders.iter().find_map(|folder| stored.owners.get(*folder));
             owner.map_or(0, |(uid, _)| *uid)
         }
@@ -136,6 +148,15 @@ fn account(stored: &Stored, role: &Role, volumes: &[Volume], workdir: &str) -> i
     Ok(Account { gid: group.parse().unwrap_or(account.gid), ..account })
 }
 
+fn user_and_group(stored: &Stored) -> (&str, &str) {
+    let user = stored.settings.user.as_deref().unwrap_or_default();
+    user.split_once(':').unwrap_or((user, ""))
+}
+
+fn is_root(user: &str) -> bool {
+    matches!(user, "" | "0" | "root")
+}
+
 fn parse_account(line: &str) -> Option<Account> {
     let [name, _, uid, gid, _, home, ..] = line.split(':').collect::<Vec<_>>()[..] else {
         return None;
@@ -148,7 +169,7 @@ fn parse_account(line: &str) -> Option<Account> {
     })
 }
 
-fn stop_signal(written: Option<&str>) -> io::Result<i32> {
+fn stop_signal(written: Option<&String>) -> io::Result<i32> {
     let Some(written) = written.filter(|it| !it.is_empty()) else {
         return Ok(Signal::SIGTERM as i32);
     };

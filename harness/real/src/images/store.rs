@@ -59,6 +59,13 @@ pub struct Settings {
     pub working_dir: Option<String>,
     pub volumes: Option<BTreeMap<String, Value>>,
     pub stop_signal: Option<String>,
+    pub healthcheck: Option<Healthcheck>,
+}
+
+#[derive(Clone, Deserialize)]
+#[serde(rename_all = "PascalCase")]
+pub struct Healthcheck {
+    pub test: Option<Vec<String>>,
 }
 
 impl Settings {

@@ -3,6 +3,7 @@
 use super::plain_values::{is_plain_absolute, var_text};
 use crate::recipes::invalid_variable;
 use crate::settings::Settings;
+use crate::values::Span;
 use aftermath_core::image::{Image, Volume, VolumeSource};
 use aftermath_tables::diagnostic::Problem;
 use serde_json::Value;
@@ -10,7 +11,8 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 /// The keys that mean nothing without `image`.
-const KEYS: [&str; 3] = ["entrypoint", "workdir", "volumes"];
+const KEYS: [&str; 8] =
+    ["entrypoint", "workdir", "volumes", "tmpfs", "stop_signal", "grace", "init", "ignored"];
 
 /// The kernel's folders, and that of aftermath, which no volume can replace.
 const RESERVED: [&str; 4] = ["/dev", "/proc", "/run/aftermath", "/sys"];
@@ -39,11 +41,24 @@ pub fn read(settings: &Settings, path: &str) -> Option<Image> {
             Err(problem) => settings.error(&at(&format!("volumes.{index}")), problem),
         }
     }
+    let in_memory: Vec<String> = settings.read(&at("tmpfs")).unwrap_or_default();
+    for (index, target) in in_memory.into_iter().enumerate() {
+        if !can_be_mounted(&target) {
+            let problem = Problem::new(format!("`{target}` cannot be a tmpfs"));
+            let help = "write an absolute path such as \"/run/app\"; /dev/shm is one already";
+            settings.error(&at(&format!("tmpfs.{index}")), problem.help(help));
+        }
+        volumes.push(Volume { source: VolumeSource::Memory, target });
+    }
     Some(Image {
         reference: reference.to_string(),
         entrypoint: settings.text(&at("entrypoint")).map(str::to_string),
         workdir: workdir.map(str::to_string),
         volumes,
+        stop_signal: settings.text(&at("stop_signal")).map(str::to_string),
+        grace_ns: settings.read(&at("grace")).map(Span::ns),
+        has_init: settings.read(&at("init")).unwrap_or_default(),
+        ignored: settings.read(&at("ignored")).unwrap_or_default(),
         unpacked: None,
     })
 }
@@ -70,9 +85,8 @@ fn volume(text: &str) -> Result<Volume, Problem> {
         }
         Some((name, target)) => (is_name(name).then(|| VolumeSource::Shared(name.into())), target),
     };
-    let is_reserved = RESERVED.iter().any(|folder| Path::new(target).starts_with(folder));
     match source {
-        Some(source) if is_plain_absolute(target) && !is_reserved && !text.contains('\0') => {
+        Some(source) if can_be_mounted(target) && !text.contains('\0') => {
             Ok(Volume { source, target: target.to_string() })
         }
         _ => Err(Problem::new(format!("`{text}` cannot be a volume")).help(
@@ -80,6 +94,11 @@ fn volume(text: &str) -> Result<Volume, Problem> {
              share, or \"./conf:/etc/app\" for files of yours",
         )),
     }
+}
+
+fn can_be_mounted(target: &str) -> bool {
+    is_plain_absolute(target)
+        && !RESERVED.iter().any(|folder| Path::new(target).starts_with(folder))
 }
 
 /// Reads the key `vars` of the table at `path`. No shell stands between an image and its variables, so

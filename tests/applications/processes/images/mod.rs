@@ -146,10 +146,56 @@ fn an_image_is_saved_from_docker_once_and_never_pulled() {
 
 #[test]
 #[ignore = "gate"]
+fn the_newest_build_of_an_image_counts() {
+    let project = project();
+    fs::create_dir(project.folder.at("images")).unwrap();
+    project.folder.write("images/rebuilt.tar", saved::worker(saved::OWN, "hi").archive);
+    sees(&project, "hi entered 999 /srv v1 seeded clean").complains("from images/rebuilt.tar");
+}
+
+#[test]
+#[ignore = "gate"]
+fn a_program_is_process_1_and_finds_its_tmpfs_empty_at_each_start() {
+    let project = project();
+    let keys = "start = 'test $$ = 1; chown 5 /data; set -C; : >/scratch/pid; exec /worker'\n\
+                tmpfs = ['/scratch', '/tmp']\nignored = ['mem_limit']";
+    project.edit("app.toml", "vars = { ACK_FIRST = \"\" }", keys);
+    let crash =
+        "[[fault]]\nprocess-crash = { node = 'worker' }\nat = '50ms'\nfor = '1s'\n\n[outputs.done]";
+    project.edit("app.toml", "[outputs.done]", crash);
+    let ran = with_own_docker(&project, &RUN).exits(0);
+    assert!(
+        ran.unwrapped().contains("without these settings of Compose: mem_limit"),
+        "{}",
+        ran.stdout
+    );
+
+    project.edit("app.toml", "tmpfs = ", "init = true\ntmpfs = ");
+    with_own_docker(&project, &RUN).exits(2).complains("exited with status 1");
+    project.edit("app.toml", "init = true\n", "");
+    project.edit("app.toml", "exec /worker", "ulimit -s 64; f() { f; }; f");
+    with_own_docker(&project, &RUN).exits(2).complains("5 times in a row");
+}
+
+#[test]
+#[ignore = "gate"]
+fn a_role_can_wait_for_the_health_check_of_an_image() {
+    let project = project();
+    let late = "once = false\nready = 'HEALTHCHECK'\nready_within = '20s'";
+    project.edit("app.toml", "once = true", late);
+    project.edit("app.toml", "echo migrating", "exec sleep 9999");
+    with_own_docker(&project, &RUN).exits(2).complains("was not ready within 20s");
+    project.edit("app.toml", "exec sleep", "sleep 9; : >/shared/healthy; exec sleep");
+    sees(&project, "hello entered 999 /srv v1 seeded clean");
+}
+
+#[test]
+#[ignore = "gate"]
 fn an_image_that_cannot_run_gets_an_error_with_the_cause() {
     let project = project();
-    project.edit("app.toml", "vars = { ACK_FIRST = \"\" }", "start = 'chown 5 /data && /worker'");
-    with_own_docker(&project, &RUN).exits(2).complains("two users");
+    let start = "start = 'chown 5 /data && /worker'";
+    project.edit("app.toml", "vars = { ACK_FIRST = \"\" }", &format!("uid = 7\n{start}"));
+    with_own_docker(&project, &RUN).exits(2).complains("uid = 0 if it must start as root");
     project.edit("app.toml", "chown 5 /data && /worker", "/missing");
     with_own_docker(&project, &RUN).exits(2).complains("/missing");
 

@@ -39,7 +39,7 @@ pub struct Saved {
     pub digest: String,
 }
 
-/// The image `worker:1`, for a processor and with a greeting.
+/// The image `worker:1`, for a processor and with a greeting. One with a shorter greeting is newer.
 pub fn worker(architecture: &str, greeting: &str) -> Saved {
     let layer = layer();
     let configuration = json!({
@@ -53,7 +53,9 @@ pub fn worker(architecture: &str, greeting: &str) -> Saved {
             "Volumes": { "/data": {} },
             "StopSignal": "SIGUSR1",
             "User": Value::Null,
+            "Healthcheck": { "Test": ["CMD-SHELL", "test -e /shared/healthy"] },
         },
+        "created": format!("2026-01-{:02}T00:00:00Z", 20 - greeting.len()),
         "rootfs": { "type": "layers", "diff_ids": [format!("sha256:{}", sha256(&layer))] },
     });
     let configuration = configuration.to_string().into_bytes();

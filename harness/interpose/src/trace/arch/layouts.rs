@@ -16,6 +16,8 @@ pub mod stat {
     pub const DEVICE: usize = offset_of!(libc::stat, st_dev);
     pub const INODE: usize = offset_of!(libc::stat, st_ino);
     pub const MODE: usize = offset_of!(libc::stat, st_mode);
+    /// The user, which the group follows.
+    pub const OWNER: usize = offset_of!(libc::stat, st_uid);
     pub const ACCESSED: usize = offset_of!(libc::stat, st_atime);
     pub const MODIFIED: usize = offset_of!(libc::stat, st_mtime);
     pub const CHANGED: usize = offset_of!(libc::stat, st_ctime);

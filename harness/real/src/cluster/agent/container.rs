@@ -1,10 +1,12 @@
 //! Turns the file system of a host into that of its image. The agent enters the image itself, so all
 //! that it starts runs in there, and needs no program of the machine.
 
+use super::resolver;
 use crate::cluster::sandbox::mounts::{Saved, mount_overlay};
 use crate::cluster::sandbox::prepared::copy_folder;
 use crate::cluster::sandbox::{layout, trust};
 use crate::images::{SHELL, tree};
+use crate::os::guard::remove_folder;
 use crate::os::installed::find_in;
 use aftermath_core::image::{Unpacked, VolumeSource, plain_words};
 use nix::mount::{MntFlags, umount2};
@@ -18,9 +20,6 @@ use std::process::Command;
 /// Where the image is mounted before it becomes the root.
 const NEW_ROOT: &str = "/run/image";
 
-/// No server answers for names. Without this option, musl waits five seconds before it believes that.
-const RESOLVER: &str = "options timeout:0\n";
-
 /// Makes the image the root of the calling process, whose host has been prepared as any other.
 pub fn enter(node: &str, image: &Unpacked) -> io::Result<()> {
     let layer = PathBuf::from(layout::inside(&layout::layer(node)));
@@ -31,16 +30,19 @@ pub fn enter(node: &str, image: &Unpacked) -> io::Result<()> {
     write_settings(node, root)?;
     fs::create_dir_all(tree::locate(root, "/tmp")?)?;
 
+    remove_folder(layout::inside(&layout::tmpfs(node)).as_ref())?;
     let mut mounts: Vec<(PathBuf, &str)> = Vec::new();
     for volume in &image.volumes {
         let source = match &volume.source {
             VolumeSource::Own => own_volume(node, &image.digest, &volume.target)?,
             VolumeSource::Shared(name) => layout::inside(&layout::shared_volume(name)).into(),
             VolumeSource::Bind(source) => layout::inside(&layout::bound(source)).into(),
+            VolumeSource::Memory => tmpfs(node, &volume.target)?,
         };
         mounts.push((source, &volume.target));
     }
     mounts.extend(["/dev", "/proc", "/sys", layout::ROOT].map(|path| (path.into(), path)));
+    mounts.push((tmpfs(node, "/dev/shm")?, "/dev/shm"));
     // The machine is still the root, so each link of the image is followed by hand.
     for (source, target) in mounts {
         Saved::open(source)?.restore(&tree::locate(root, target)?)?;
@@ -73,12 +75,19 @@ fn own_volume(node: &str, digest: &str, target: &str) -> io::Result<PathBuf> {
     Ok(own)
 }
 
+/// The folder in memory that stands at `target`.
+fn tmpfs(node: &str, target: &str) -> io::Result<PathBuf> {
+    let folder = PathBuf::from(layout::inside(&layout::tmpfs(node)) + target);
+    fs::create_dir_all(&folder).map(|()| folder)
+}
+
 /// Writes the files that Docker gives to each container.
 fn write_settings(node: &str, root: &Path) -> io::Result<()> {
     let folder = tree::locate(root, "/etc")?;
     fs::create_dir_all(&folder)?;
     let hosts = fs::read_to_string("/etc/hosts")?;
-    for (name, text) in [("hosts", &*hosts), ("hostname", node), ("resolv.conf", RESOLVER)] {
+    let resolver = format!("nameserver {}\noptions ndots:0\n", resolver::ADDRESS);
+    for (name, text) in [("hosts", &*hosts), ("hostname", node), ("resolv.conf", &*resolver)] {
         let _ = fs::remove_file(folder.join(name));
         File::create_new(folder.join(name))?.write_all(text.as_bytes())?;
     }

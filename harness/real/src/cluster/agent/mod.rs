@@ -2,9 +2,12 @@
 //! probes for the controller. When it exits, the kernel kills all processes of the host.
 //!
 //! If a fault of the node's disk or clock needs a tracer, `traced` runs one as a thread of the agent.
-//! `shortcuts` runs aftermath's own programs without a shell, and `container` enters an image.
+//! `shortcuts` runs aftermath's own programs without a shell, and `container` enters an image. There,
+//! `first_process` starts the program, and `resolver` answers for names.
 
 mod container;
+mod first_process;
+mod resolver;
 mod shortcuts;
 mod traced;
 
@@ -16,14 +19,18 @@ use super::threads::{Lock, exit_on_panic};
 use super::virtual_time::orders::Order;
 use crate::os::identity::Identity;
 use crate::os::user;
+use aftermath_core::image::Unpacked;
+use aftermath_interpose::trace::container::pretend_changes_of_user;
+use first_process::FirstProcess;
 use nix::errno::Errno;
 use nix::sched::{CloneFlags, unshare};
 use nix::sys::signal::{Signal, kill, killpg};
 use nix::sys::wait::{WaitPidFlag, WaitStatus, wait, waitpid};
 use nix::unistd::{Pid, getpgid, sethostname};
+use resolver::Resolver;
 use std::collections::BTreeMap;
 use std::fs;
-use std::io::{self, ErrorKind};
+use std::io;
 use std::os::unix::process::{CommandExt, ExitStatusExt};
 use std::path::Path;
 use std::process::{Command, ExitStatus, Stdio};
@@ -49,6 +56,8 @@ struct Agent {
     is_terminating: AtomicBool,
     /// The first process of the node's program.
     program: OnceLock<Pid>,
+    /// Set while that is process 1 of a container, which all scripts join.
+    container: OnceLock<FirstProcess>,
     /// Set once `prepare` is over, if a fault needs it.
     traced: OnceLock<Traced>,
 }
@@ -65,6 +74,7 @@ pub fn main() -> io::Result<()> {
         scripts: Lock::default(),
         is_terminating: AtomicBool::new(false),
         program: OnceLock::new(),
+        container: OnceLock::new(),
         traced: OnceLock::new(),
     });
     if agent.config.is_simulated {
@@ -102,16 +112,9 @@ impl Agent {
         }
         let done = layout::inside(&layout::done(&self.config.name));
         let is_done = self.config.is_once && Path::new(&done).exists();
-        if let Some(image) = &self.config.image {
-            container::enter(&self.config.name, image)?;
-            if !self.config.is_simulated {
-                // Docker lets any user listen on any port.
-                let _ = fs::write("/proc/sys/net/ipv4/ip_unprivileged_port_start", "0");
-            }
-            if image.uid != 0 {
-                user::enter_as(image.uid, image.gid, CloneFlags::empty())?;
-            }
-        } else if let Some(uid) = self.config.uid {
+        let resolver =
+            self.config.image.as_ref().map(|image| self.enter_image(image)).transpose()?;
+        if let Some(uid) = self.config.uid.filter(|_| self.config.image.is_none()) {
             user::enter_namespace(uid, CloneFlags::empty())?;
         }
         match self.config.trace {
@@ -124,10 +127,13 @@ impl Agent {
         if is_done {
             return self.stay_idle();
         }
-        let start = match self.start(self.program_command()) {
-            Ok(start) => *self.program.get_or_init(|| start),
-            Err(error) => return self.missing_program(error).map(End::Start),
+        let start = match (self.start_program(), &self.config.image) {
+            (Err(error), Some(image)) => {
+                return Ok(End::Start(Exit::Status(first_process::cannot_run(image, &error))));
+            }
+            (started, _) => started?,
         };
+        resolver.into_iter().for_each(Resolver::serve);
         if self.config.is_once {
             return match self.reap_until(start) {
                 Exit::SUCCESS => fs::write(done, "").and_then(|()| self.stay_idle()),
@@ -153,12 +159,40 @@ impl Agent {
         Ok(End::Start(Exit::SUCCESS))
     }
 
-    /// The exit with which a shell would report a program that cannot be started. An image's program
-    /// has no shell before it.
-    fn missing_program(&self, error: io::Error) -> io::Result<Exit> {
-        let Some(image) = &self.config.image else { return Err(error) };
-        eprintln!("cannot run {} in the image: {error}", image.arguments[0]);
-        Ok(Exit::Status(if error.kind() == ErrorKind::NotFound { 127 } else { 126 }))
+    fn enter_image(&self, image: &Unpacked) -> io::Result<Resolver> {
+        container::enter(&self.config.name, image)?;
+        if !self.config.is_simulated {
+            // Docker lets any user listen on any port.
+            let _ = fs::write("/proc/sys/net/ipv4/ip_unprivileged_port_start", "0");
+        }
+        let resolver = Resolver::bind()?;
+        if !self.is_process_1(image) {
+            first_process::become_user(image)?;
+        }
+        if image.may_change_user {
+            pretend_changes_of_user(self.config.is_simulated)?;
+        }
+        Ok(resolver)
+    }
+
+    /// Whether the program gets a PID namespace. The tracer of real time cannot follow it there.
+    fn is_process_1(&self, image: &Unpacked) -> bool {
+        !image.has_init && (self.config.is_simulated || self.config.trace.is_none())
+    }
+
+    /// Starts the node's program, and returns the child whose exit is its end.
+    fn start_program(&self) -> io::Result<Pid> {
+        let command = self.program_command();
+        let Some(image) = self.config.image.as_ref().filter(|image| self.is_process_1(image))
+        else {
+            return self.start(command).map(|start| *self.program.get_or_init(|| start));
+        };
+        let (relay, first) = first_process::start(command, image)?;
+        self.program.get_or_init(|| first.id);
+        if !self.config.is_once {
+            self.container.get_or_init(|| first);
+        }
+        Ok(relay)
     }
 
     fn shell(&self, script: &str) -> Command {
@@ -304,6 +338,10 @@ impl Agent {
             return Ok(result);
         }
         let mut command = self.logged_shell(script);
+        let container = self.container.get().zip(self.config.image.as_ref());
+        if let Some((first, image)) = container {
+            first.admit(&mut command, image)?;
+        }
         let errors = Log::default();
         let (copied, all_copied) = channel::<()>();
         if is_probe {
@@ -322,8 +360,14 @@ impl Agent {
         scripts.insert(pid, exited);
         drop((scripts, command));
         let exit = exit.recv_timeout(timeout).unwrap_or_else(|_| {
-            identity(pid).into_iter().for_each(Identity::kill_family);
-            let _ = killpg(pid, Signal::SIGKILL);
+            if container.is_some() {
+                // The relay must outlive the script, and then ends by itself.
+                let script = identity(pid).and_then(|relay| relay.family().get(1).copied());
+                script.into_iter().for_each(Identity::kill_family);
+            } else {
+                identity(pid).into_iter().for_each(Identity::kill_family);
+                let _ = killpg(pid, Signal::SIGKILL);
+            }
             Exit::TimedOut
         });
         if is_probe && exit != Exit::SUCCESS {

@@ -44,7 +44,7 @@ pub fn start(config: &Config) -> Option<Pid> {
 }
 
 /// Gives up the pipes through which the agent of a node talks to the controller.
-fn leave_pipes() -> io::Result<()> {
+pub fn leave_pipes() -> io::Result<()> {
     dup2_stdin(File::open("/dev/null")?)?;
     Ok(dup2_stdout(io::stderr())?)
 }

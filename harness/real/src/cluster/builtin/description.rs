@@ -43,7 +43,7 @@ fn mounts_of(node: &str, role: &Role) -> Vec<Mount> {
     let upper = |name: &str| format!("{}/{}", layout::layer(name), layout::UPPER);
     let mut places = vec![("/", layout::private(node)), ("/", layout::memory(node))];
     if let Some(image) = role.unpacked() {
-        places.push(("/", upper(node)));
+        places.extend([("/", upper(node)), ("/", layout::tmpfs(node))]);
         for volume in &image.volumes {
             if let VolumeSource::Bind(source) = &volume.source {
                 places.push((&volume.target, upper(&layout::bound(source))));

@@ -169,9 +169,9 @@ fn needs_two_users(node: &Node, end: &End) -> Option<Error> {
     };
     log.to_lowercase().lines().any(is_refusal).then(|| {
         Error::Setup(format!(
-            "the node {} {end}, and its image seems to need two users; {log}\n  A node has only one \
-             user, here {}. Write the id of the user that the program should end up as, such as \
-             uid = 101. Most entrypoints then change no user. Otherwise replace the `entrypoint`.",
+            "the node {} {end}, and seems to change its user; {log}\n  It starts as the user {}. Write \
+             uid = 0 if it must start as root. In real time a change of user has no effect, so write \
+             the id of the user that the program ends up as.",
             node.name(),
             image.uid
         ))

@@ -37,7 +37,7 @@ pub fn lack_of_scenario(spec: &ClusterSpec) -> Option<Lack> {
     let mut files = named_files(&text);
     files.extend(volumes.filter_map(|volume| match &volume.source {
         VolumeSource::Bind(source) => Some(source.as_str()),
-        VolumeSource::Own | VolumeSource::Shared(_) => None,
+        VolumeSource::Own | VolumeSource::Shared(_) | VolumeSource::Memory => None,
     }));
     let uses_folder = text.contains("$HERE") || needs_files || spec.folder.join(".tools").exists();
     if files.is_empty() && !uses_folder {

@@ -16,7 +16,7 @@ use aftermath_core::servers::Protocol;
 use std::fs;
 use std::time::{Duration, Instant};
 
-/// A node is killed if it still runs this long after its stop signal, as by `docker stop`.
+/// A node is killed if it still runs this long after its stop signal, unless it has a `grace`.
 const GRACE: Duration = Duration::from_secs(10);
 
 pub fn start_and_stop(run: &Run, has_programs: bool) -> Result<()> {
@@ -107,7 +107,10 @@ fn traffic(run: &Run, nodes: &[&Node]) -> Option<u64> {
 fn stop(node: &Node) {
     if let Some(instance) = node.hold().filter(|_| !node.role.is_once) {
         instance.terminate();
-        poll_until(Instant::now() + GRACE, || instance.end());
+        let grace_ns = node.role.image.as_ref().and_then(|image| image.grace_ns);
+        poll_until(Instant::now() + grace_ns.map_or(GRACE, Duration::from_nanos), || {
+            instance.end()
+        });
     }
     node.kill();
 }

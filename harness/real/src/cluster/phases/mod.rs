@@ -102,6 +102,7 @@ pub fn execute(run: &'static Run, purpose: Purpose, begun: Instant) -> Result<()
 fn end_startup(run: &Run, begun: Instant) -> Result<()> {
     startup::flush_nodes(run)?;
     validity::note_files_outside(run);
+    validity::note_ignored_keys(run);
     run.recorded.lock().startup_ns = begun.elapsed().as_nanos() as u64;
 
     // The costs of the startup do not count, so these are the values from which they are measured.

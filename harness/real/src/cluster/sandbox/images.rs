@@ -51,7 +51,7 @@ pub fn provide(spec: &ClusterSpec) -> io::Result<()> {
         }
         for volume in &image.volumes {
             match &volume.source {
-                VolumeSource::Own => {}
+                VolumeSource::Own | VolumeSource::Memory => {}
                 VolumeSource::Shared(name) => {
                     share(name, (root.clone() + &volume.target).as_ref())?
                 }

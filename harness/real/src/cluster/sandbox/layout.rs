@@ -82,6 +82,11 @@ pub fn layer(name: &str) -> String {
     format!("{MEMORY}/layers/{name}")
 }
 
+/// The folder with all that a node from an image has in a `tmpfs`, under the same paths.
+pub fn tmpfs(node: &str) -> String {
+    format!("{MEMORY}/tmpfs/{node}")
+}
+
 /// The folder in a [`layer`] that has the written files.
 pub const UPPER: &str = "upper";
 

@@ -28,8 +28,6 @@ const DEVICE_LINKS: [(&str, &str); 5] = [
 const READ_ONLY: [&str; 6] =
     ["/proc/sys", "/proc/acpi", "/proc/bus", "/proc/fs", "/proc/irq", "/proc/scsi"];
 
-const MASKED: [&str; 2] = ["/proc/sysrq-trigger", "/etc/resolv.conf"];
-
 const CGROUPS: &str = "/sys/fs/cgroup";
 
 const HARDENED: MsFlags = MsFlags::MS_NOSUID.union(MsFlags::MS_NODEV).union(MsFlags::MS_NOEXEC);
@@ -62,11 +60,10 @@ pub fn prepare_sandbox() -> io::Result<()> {
 /// Builds the file system of a host in a new mount namespace.
 pub fn prepare_host(name: &str, mounts: &Mounts) -> io::Result<()> {
     replace_folders(name, mounts)?;
-    protect_kernel()?;
+    mount_proc()?;
+    mount_sys()?;
     bind(layout::inside(layout::HOSTS_FILE), "/etc/hosts")?;
-    for file in MASKED.into_iter().filter(|file| Path::new(file).exists()) {
-        bind("/dev/null", file)?;
-    }
+    mask("/etc/resolv.conf")?;
     for folder in &mounts.private {
         let own = layout::inside(&layout::private(name)) + folder;
         fs::create_dir_all(&own)?;
@@ -107,7 +104,12 @@ fn replace_folders(name: &str, mounts: &Mounts) -> io::Result<()> {
     saved.iter().try_for_each(|(source, path)| source.restore(path))
 }
 
-fn protect_kernel() -> io::Result<()> {
+fn mask(file: &str) -> io::Result<()> {
+    if Path::new(file).exists() { bind("/dev/null", file) } else { Ok(()) }
+}
+
+/// Mounts a /proc for the PID namespace of the caller, through which no setting of the machine changes.
+pub fn mount_proc() -> io::Result<()> {
     mount_new("proc", "/proc", HARDENED, "")?;
     // These settings belong to the host's network namespace, and stay writable.
     bind("/proc/sys/net", "/proc/sys/net")?;
@@ -115,7 +117,11 @@ fn protect_kernel() -> io::Result<()> {
         bind(folder, folder)?;
         make_read_only(folder)?;
     }
-    // A new sysfs shows the host's interfaces. Where it is not allowed, the read-only one stays.
+    mask("/proc/sysrq-trigger")
+}
+
+/// A new sysfs shows the host's interfaces. Where it is not allowed, the read-only one stays.
+fn mount_sys() -> io::Result<()> {
     let cgroups = Saved::open(CGROUPS);
     let is_replaced = mount_new("sysfs", "/sys", HARDENED | MsFlags::MS_RDONLY, "").is_ok();
     match cgroups {

@@ -47,9 +47,11 @@ impl Injection<'_> {
         };
         let Some(server) = self.stopped_server(trial) else {
             let for_ns = self.length(trial, is_first);
-            return vec![fault(settings_of(trial), &point.node, at, for_ns)];
+            let is_stop = trial.kind == SweptFaultKind::Stop;
+            let settings = if is_stop { self.stop_of(&point.node) } else { settings_of(trial) };
+            return vec![fault(settings, &point.node, at, for_ns)];
         };
-        let stop = |at, for_ns| fault(default_of(SweptFaultKind::Stop), server, at, Some(for_ns));
+        let stop = |at, for_ns| fault(self.stop_of(server), server, at, Some(for_ns));
         if trial.form == FaultForm::Idle {
             let idle_ns = self.load_end_ns - self.load_end_ns % MILLISECOND;
             return vec![stop(FaultAt::Instant(Time(idle_ns)), DOWN_NS)];
@@ -58,6 +60,13 @@ impl Injection<'_> {
             fault(default_of(SweptFaultKind::LostRequest), &point.node, at, None),
             stop(FaultAt::After { after: Time(0) }, self.long_ns()),
         ]
+    }
+
+    /// A graceful stop, with the `grace` of the node.
+    fn stop_of(&self, node: &str) -> FaultSettings {
+        let role = self.spec.nodes().find(|(name, _)| name == node).map(|(_, role)| role);
+        let grace_ns = role.and_then(|role| role.image.as_ref()?.grace_ns);
+        grace_ns.map_or_else(|| default_of(SweptFaultKind::Stop), FaultSettings::stop_within)
     }
 
     /// The database or broker that an outage stops. A stand-in stays up, and answers with errors.

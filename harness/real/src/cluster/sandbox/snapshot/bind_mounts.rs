@@ -17,7 +17,7 @@ pub fn bind_mounts_of<'a>(roles: impl Iterator<Item = &'a Role>) -> Vec<&'a Stri
     let volumes = roles.filter_map(Role::unpacked).flat_map(|image| &image.volumes);
     let sources = volumes.filter_map(|volume| match &volume.source {
         VolumeSource::Bind(source) => Some(source),
-        VolumeSource::Own | VolumeSource::Shared(_) => None,
+        VolumeSource::Own | VolumeSource::Shared(_) | VolumeSource::Memory => None,
     });
     sources.collect()
 }

@@ -2,7 +2,7 @@
 //!
 //! | role | it is kept |
 //! |---|---|
-//! | an SQL database from an image | always |
+//! | an SQL database from an image | unless it may have its data in a `tmpfs` |
 //! | an installed SQL database | if a task is kept, or its schema is long |
 //! | any other server | never, because it may have its data in memory |
 //! | a task | if it waits only for servers and for roles that are kept |
@@ -12,7 +12,9 @@
 //! Installed programs are kept only for an application in virtual time, where their files are listed.
 
 use aftermath_core::cluster::{ClusterSpec, Role};
+use aftermath_core::image::{Volume, VolumeSource};
 use aftermath_core::servers::{Protocol, SETUP_SCRIPT};
+use std::path::Path;
 
 /// Applying a shorter schema in each run costs less than making a snapshot.
 const LONG_SCHEMA_BYTES: usize = 20_000;
@@ -23,10 +25,15 @@ const UNTIL_RESTART: [&str; 4] = ["altersystem", "setglobal", "@@global", "engin
 /// Whether the disks of a role are in the snapshot.
 pub fn keeps(spec: &ClusterSpec, role: &Role) -> bool {
     if role.server.is_some() {
-        return is_database(role) && (role.image.is_some() || keeps_installed_database(spec, role));
+        return is_database(role)
+            && (has_lasting_image(role) || keeps_installed_database(spec, role));
     }
     // A node's own files might say that it has migrated a database which each run starts anew.
-    let has_installed_database = spec.roles.iter().any(|it| is_database(it) && it.image.is_none());
+    let databases = || spec.roles.iter().filter(|it| is_database(it));
+    if databases().any(|it| it.image.is_some() && !has_lasting_image(it)) {
+        return false;
+    }
+    let has_installed_database = databases().any(|it| it.image.is_none());
     let waits_for_it = |other: &Role| other.after.contains(&role.name) && keeps(spec, other);
     can_start_once(spec, role, has_installed_database)
         && (role.is_once || role.ready.is_some() || spec.roles.iter().any(waits_for_it))
@@ -44,6 +51,16 @@ pub fn kept_roles(spec: &ClusterSpec) -> impl Iterator<Item = &Role> {
 fn is_database(role: &Role) -> bool {
     let protocol = role.server.as_ref().and_then(|server| server.protocol);
     matches!(protocol, Some(Protocol::Postgres | Protocol::Mysql))
+}
+
+/// Whether a role has an image, in which only the usual scratch folders are in memory.
+fn has_lasting_image(role: &Role) -> bool {
+    let may_have_data = |volume: &Volume| {
+        let is_scratch = volume.target == "/tmp"
+            || ["/run", "/var/run"].iter().any(|it| Path::new(&volume.target).starts_with(it));
+        volume.source == VolumeSource::Memory && !is_scratch
+    };
+    role.image.as_ref().is_some_and(|image| !image.volumes.iter().any(may_have_data))
 }
 
 fn lists_files(spec: &ClusterSpec) -> bool {
