@@ -3,6 +3,7 @@
 
 use super::layer::{Limits, Unpacker};
 use super::tree;
+use aftermath_connectors::compression::Zstd;
 use flate2::read::MultiGzDecoder;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
@@ -114,6 +115,13 @@ impl Archive {
         Ok(images)
     }
 
+    /// The image that a registry knows by this digest. `docker save` keeps no name for it, but may keep
+    /// the document that has this digest.
+    pub fn pinned(&self, digest: &str) -> Option<Listed> {
+        let entry = Descriptor { digest: digest.to_string(), platform: None, annotations: None };
+        self.follow(&entry, 0).ok()
+    }
+
     /// The image of a manifest, or of an index the one that fits this processor best.
     fn follow(&self, entry: &Descriptor, depth: usize) -> io::Result<Listed> {
         let Document { manifests, config, layers } = self.json(&entry.path())?;
@@ -161,10 +169,7 @@ impl Archive {
         let mut stored = BufReader::with_capacity(1 << 16, self.member(name)?);
         let start = stored.fill_buf()?;
         if start.starts_with(ZSTD) {
-            return Err(io::Error::other(
-                "its layers are compressed with zstd; save it with `podman save --format \
-                 docker-archive`, or build it with `compression=gzip`",
-            ));
+            return Ok(Box::new(BufReader::with_capacity(1 << 16, Zstd::new(stored))));
         }
         if start.starts_with(GZIP) {
             return Ok(Box::new(BufReader::with_capacity(1 << 16, MultiGzDecoder::new(stored))));

@@ -1,5 +1,5 @@
 //! Finds an image. A path names an archive. A name is looked for in the archives beside the scenario,
-//! then in Docker, and then in Podman.
+//! and in Docker or Podman. If these have different images under it, the newest counts.
 
 use super::archive::{Archive, GZIP, Listed, hexadecimal};
 use super::layer::Limits;
@@ -30,30 +30,61 @@ pub fn find(reference: &str, folder: &Path) -> io::Result<Stored> {
     if reference.starts_with(['.', '/']) || is_archive_name(reference) {
         return from_path(reference, &folder.join(reference));
     }
+    let pin = reference.split_once('@').map(|(_, digest)| digest);
+    let mut found = Vec::new();
     for path in saved_archives(folder) {
         let name = path.strip_prefix(folder).unwrap_or(&path).display().to_string();
         let in_archive = |error| io::Error::other(format!("{name}: {error}"));
         let archive = open(&path).map_err(in_archive)?;
+        if let Some(image) = pin.and_then(|digest| archive.pinned(digest)) {
+            return Stored::add(&archive, &image, reference);
+        }
         let images = archive.images().map_err(in_archive)?;
         if let Some(image) = images.iter().find(|image| is_called(image, reference)) {
-            return Stored::add(&archive, image, reference);
+            found.push((name, Stored::add(&archive, image, reference)?));
         }
     }
     let mut answers = String::new();
     for engine in ENGINES {
         let Some(program) = installed::find(engine) else { continue };
         match ask(&program, &["image", "inspect", "--format", "{{.Id}}", reference]) {
-            Ok(id) => return from_engine(&program, reference, id.trim_start_matches("sha256:")),
+            Ok(id) => {
+                let stored = from_engine(&program, reference, id.trim_start_matches("sha256:"))?;
+                if pin.is_some() {
+                    return Ok(stored);
+                }
+                // Of two with the same date, the last one counts.
+                found.push((engine.to_string(), stored));
+                break;
+            }
             Err(answer) => answers += &format!("\n{engine} says: {answer}"),
         }
     }
+    newest(reference, found).ok_or_else(|| not_found(reference, &answers))
+}
+
+/// Chooses among the images that several places have under one name, and says so if they differ.
+fn newest(reference: &str, mut found: Vec<(String, Stored)>) -> Option<Stored> {
+    found.sort_by_key(|(_, stored)| stored.created);
+    let (place, newest) = found.pop()?;
+    for (other, _) in found.iter().filter(|(_, stored)| stored.digest != newest.digest) {
+        eprintln!("taking {reference} from {place}; {other} has another build, which is not newer");
+    }
+    Some(newest)
+}
+
+fn not_found(reference: &str, answers: &str) -> io::Error {
     let name = script_of_words(&[reference.to_string()]);
-    Err(io::Error::other(format!(
+    let mut saving = format!("docker save --output {SAVED}.tar {name} OTHERS…");
+    if reference.contains('@') {
+        let tag = script_of_words(&[full_name(reference)]);
+        saving = format!("docker tag {name} {tag}\n  {}", saving.replace(&name, &tag));
+    }
+    io::Error::other(format!(
         "it is not on this machine, and aftermath neither pulls nor builds{answers}\n\
          Get it with one of these:\n  docker pull {name}\n  docker compose build\n\
-         Without Docker or Podman here, put this file beside the scenario:\n  \
-         docker save --output {SAVED}.tar {name} OTHERS…"
-    )))
+         Without Docker or Podman here, put this file beside the scenario:\n  {saving}"
+    ))
 }
 
 fn is_archive_name(name: &str) -> bool {
@@ -131,7 +162,7 @@ fn from_engine(program: &Path, reference: &str, id: &str) -> io::Result<Stored> 
     if !store::is_digest(id) {
         return Err(io::Error::other(format!("{} gave `{id}` as its id", program.display())));
     }
-    if let Some(stored) = Stored::with_engine_id(id) {
+    if let Some(stored) = Stored::open(id).or_else(|| Stored::with_engine_id(id)) {
         return Ok(stored);
     }
     // The guard removes the file however this process ends. The id stays with the image even if a

@@ -27,6 +27,8 @@ static UNPACKING: Mutex<()> = Mutex::new(());
 
 pub struct Stored {
     pub digest: String,
+    /// When it was built, in ns since 1970.
+    pub created: Option<i64>,
     pub root: PathBuf,
     pub settings: Settings,
     /// The user and the group of each folder that does not belong to root.
@@ -39,6 +41,7 @@ pub struct Stored {
 struct Configuration {
     architecture: String,
     os: String,
+    created: Option<String>,
     config: Option<Settings>,
     rootfs: Layers,
 }
@@ -98,6 +101,7 @@ impl Stored {
         let configuration: Configuration = serde_json::from_slice(&read(CONFIGURATION)?).ok()?;
         Some(Stored {
             digest: digest.to_string(),
+            created: configuration.created.as_deref().and_then(nanoseconds_of),
             root: root_of(digest).ok()?,
             settings: configuration.config.unwrap_or_default(),
             certificates: serde_json::from_slice(&read(CERTIFICATES)?).ok()?,
@@ -135,6 +139,10 @@ impl Stored {
             )
         })
     }
+}
+
+fn nanoseconds_of(date: &str) -> Option<i64> {
+    chrono::DateTime::parse_from_rfc3339(date).ok()?.timestamp_nanos_opt()
 }
 
 pub fn is_digest(text: &str) -> bool {
