@@ -4,6 +4,7 @@
 //! | module | contents |
 //! |---|---|
 //! | `settings` | applies a role to the settings of its image |
+//! | `tuning` | makes MySQL, RabbitMQ and Kafka cheap to run |
 //! | `source` | finds an image in a file, a folder, Docker or Podman |
 //! | `store` | the unpacked images in the cache |
 //! | `byte_code` | compiles the Python modules of an image |
@@ -20,6 +21,7 @@ pub mod store;
 #[cfg(test)]
 mod tests;
 pub mod tree;
+mod tuning;
 
 pub use settings::SHELL;
 
@@ -50,6 +52,7 @@ pub fn unpack_all(spec: &ClusterSpec, is_bundle: fn(&Path) -> bool) -> Result<Cl
         }
         let stored = &found[&image.reference];
         let mut applied = settings::apply(stored, role, image).map_err(failed)?;
+        tuning::apply(role, &mut applied);
         applied.bundles.extend(stored.certificates.iter().filter(|path| is_bundle(path)).cloned());
         if role.ready.as_deref() == Some(OWN_HEALTH_CHECK) {
             role.ready = Some(settings::health_check(stored).map_err(failed)?);
