@@ -162,7 +162,12 @@ fn prepare_folder(request: &Request) -> Result<Guard> {
         }
         images::link(spec, guard.folder()).map_err(cannot_start)?;
         let tests_start = plan.application.as_ref().is_some_and(|it| it.has_fault_from_start);
-        if !makes_snapshot && !tests_start {
+        if makes_snapshot {
+            snapshot::provide_databases(spec, guard.folder(), |alone| {
+                let made = launch_maker(alone, plan, Purpose::Snapshot { has_programs: false })?;
+                result_of_maker(&made).map(|_| made)
+            });
+        } else if !tests_start {
             snapshot::provide(spec, guard.folder(), |maker| make_snapshot(maker, plan));
         }
         provide_data(spec, plan, guard.folder())?;

@@ -4,6 +4,7 @@
 //! installed task has stopped. Images are started half an hour earlier instead, because the leases of
 //! their lasting programs must have run out.
 
+use super::databases::is_one_database;
 use super::roles::{has_installed_role, keeps, kept_roles};
 use crate::cluster::sandbox::{layout, prepared};
 use aftermath_core::cluster::ClusterSpec;
@@ -19,6 +20,7 @@ pub const END_FILE: &str = ".seconds";
 
 const SECOND_NS: i64 = 1_000_000_000;
 const IMAGES_EARLIER_S: i64 = 1_800;
+const DATABASES_EARLIER_S: i64 = 2_700;
 
 /// The date at which virtual time starts, counted from 1970.
 const START_DATE: Duration = Duration::from_secs(1_798_761_600);
@@ -48,6 +50,9 @@ fn goes_on_at_once(spec: &ClusterSpec) -> bool {
 
 /// In a sandbox, how much later than usual its clocks start.
 pub fn start_offset_ns(spec: &ClusterSpec, makes_snapshot: bool) -> i64 {
+    if makes_snapshot && is_one_database(spec) {
+        return -DATABASES_EARLIER_S * SECOND_NS;
+    }
     if makes_snapshot && !goes_on_at_once(spec) {
         return -IMAGES_EARLIER_S * SECOND_NS;
     }

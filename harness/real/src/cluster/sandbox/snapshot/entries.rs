@@ -8,6 +8,7 @@
 
 use super::bind_mounts::{bind_mounts_of, hash_of_files};
 use super::contents;
+use super::databases::is_one_database;
 use super::roles::{has_installed_role, kept_roles};
 use crate::cluster::sandbox::{environment, layout, listing, prepared};
 use crate::os::cache;
@@ -39,9 +40,13 @@ pub fn find(
     shelf: &Path,
     make: impl FnOnce() -> io::Result<Guard>,
 ) -> io::Result<PathBuf> {
-    static CHOSEN: Mutex<BTreeMap<u64, Option<PathBuf>>> = Mutex::new(BTreeMap::new());
+    type Chosen = Mutex<BTreeMap<u64, Option<PathBuf>>>;
+    static SNAPSHOTS: Chosen = Mutex::new(BTreeMap::new());
+    // These are looked for while a snapshot is made.
+    static DATABASES: Chosen = Mutex::new(BTreeMap::new());
     let key = key(spec)?;
-    let mut chosen = CHOSEN.lock().expect("no thread has panicked");
+    let chosen = if is_one_database(spec) { &DATABASES } else { &SNAPSHOTS };
+    let mut chosen = chosen.lock().expect("no thread has panicked");
     // The cache may have been cleared.
     chosen.retain(|_, entry| entry.as_ref().is_none_or(|entry| entry.is_dir()));
     let entry = chosen.entry(key).or_insert_with(|| choose(spec, shelf, key, make).ok());

@@ -6,11 +6,13 @@
 //! |---|---|
 //! | `roles` | whose disks are kept |
 //! | `entries` | when an earlier snapshot is still right |
+//! | `databases` | the initialisation of each database from an image, which an edit does not repeat |
 //! | `bind_mounts` | the hash of the files that images mount |
 //! | `contents` | the files of a snapshot, and its clock |
 
 mod bind_mounts;
 mod contents;
+mod databases;
 mod entries;
 mod roles;
 
@@ -22,6 +24,7 @@ use aftermath_core::cluster::ClusterSpec;
 use aftermath_core::finding::Archiving;
 pub use bind_mounts::{bind_mounts_of, hash_of_files};
 pub use contents::{END_FILE, has_special_file, start_offset_ns};
+pub use databases::provide as provide_databases;
 use roles::kept_roles;
 pub use roles::{has_installed_role, keeps, survives_restart};
 use std::io;
@@ -39,16 +42,23 @@ pub fn provide(
     if kept_roles(spec).next().is_none() {
         return;
     }
-    let maker = maker_of(spec);
     let target = run_folder.join(layout::PREPARED);
-    let provided = match cache::shelf(PREPARED) {
-        Some(shelf) if !is_read_for_archive(spec) => entries::find(&maker, &shelf, || make(&maker))
-            .and_then(|entry| contents::copy(spec, &entry, &target)),
-        _ => make(&maker)
-            .and_then(|made| contents::copy(spec, &made.folder().join(layout::SOURCE), &target)),
-    };
-    if provided.is_err() {
+    if copy_to(spec, &target, make).is_err() {
         let _ = remove_folder(&target);
+    }
+}
+
+fn copy_to(
+    spec: &ClusterSpec,
+    target: &Path,
+    make: impl Fn(&ClusterSpec) -> io::Result<Guard>,
+) -> io::Result<()> {
+    let maker = maker_of(spec);
+    match cache::shelf(PREPARED) {
+        Some(shelf) if !is_read_for_archive(spec) => entries::find(&maker, &shelf, || make(&maker))
+            .and_then(|entry| contents::copy(spec, &entry, target)),
+        _ => make(&maker)
+            .and_then(|made| contents::copy(spec, &made.folder().join(layout::SOURCE), target)),
     }
 }
 
