@@ -1,5 +1,5 @@
 //! How aftermath's clients log in to a server from an image. The image sets its accounts up from its
-//! variables and its command, so they are read from the same places.
+//! variables, its command and the files that are mounted into it, so they are read from the same places.
 
 use aftermath_core::cluster::{ClusterSpec, Role};
 use aftermath_core::image::VolumeSource;
@@ -47,16 +47,26 @@ impl Settings<'_> {
                 let image = self.role.image.as_ref();
                 let reads_variable = image.is_some_and(|it| it.reference.contains("bitnami"));
                 let variable = first(&["REDIS_PASSWORD"]).filter(|_| reads_variable);
-                (None, self.option("--requirepass").or(variable), None, self.option("--port"))
+                let mut words = self.role.start.split([' ', '\'', '"']);
+                let file = words.find(|word| word.ends_with(".conf")).unwrap_or_default();
+                let setting =
+                    |name| self.option(&format!("--{name}")).or(self.setting(&[file], name));
+                (None, setting("requirepass").or(variable), None, setting("port"))
             }
             Some(Protocol::Amqp) => {
-                let setting = |name, default: &str| first(&[name]).or(Some(default.to_string()));
-                let user = setting("RABBITMQ_DEFAULT_USER", "guest");
-                let password = setting("RABBITMQ_DEFAULT_PASS", "guest");
-                (user, password, setting("RABBITMQ_DEFAULT_VHOST", "/"), None)
+                let setting = |name: &str, default: &str| {
+                    let variable = first(&[&format!("RABBITMQ_{}", name.to_uppercase())]);
+                    let in_file = || self.setting(&self.rabbitmq_files(), name);
+                    variable.or_else(in_file).or(Some(default.to_string()))
+                };
+                let user = setting("default_user", "guest");
+                (user, setting("default_pass", "guest"), setting("default_vhost", "/"), None)
             }
             Some(Protocol::Nats) => {
-                (self.option("--user"), self.option("--pass"), None, self.option("--port"))
+                let file = self.option("-c").or(self.option("--config")).unwrap_or_default();
+                let user = self.option("--user").or(self.setting(&[&file], "user"));
+                let password = self.option("--pass").or(self.setting(&[&file], "password"));
+                (user, password, None, self.option("--port"))
             }
             _ => return,
         };
@@ -72,12 +82,40 @@ impl Settings<'_> {
         if let Some(value) = value(name).filter(|value| !value.is_empty()) {
             return Some(value.clone());
         }
-        let file = Path::new(value(&format!("{name}_FILE"))?);
+        let text = self.mounted_text(value(&format!("{name}_FILE"))?.as_ref())?;
+        Some(text.trim_end_matches('\n').to_string())
+    }
+
+    /// The configuration files of RabbitMQ that may be mounted, in the order in which it reads them.
+    fn rabbitmq_files(&self) -> Vec<&str> {
+        let volumes = self.role.image.iter().flat_map(|image| &image.volumes);
+        let mut files = Vec::from_iter(volumes.map(|volume| volume.target.as_str()));
+        files.retain(|file| file.starts_with("/etc/rabbitmq/conf.d/"));
+        files.sort_unstable();
+        [vec!["/etc/rabbitmq/rabbitmq.conf"], files].concat()
+    }
+
+    /// The last value of a setting in these files of the image, from a line such as `name value`,
+    /// `name = value` or `name: "value"`.
+    fn setting(&self, files: &[&str], name: &str) -> Option<String> {
+        let texts =
+            Vec::from_iter(files.iter().filter_map(|file| self.mounted_text(file.as_ref())));
+        let mut lines = texts.iter().flat_map(|text| text.lines()).rev();
+        let value = lines.find_map(|line| {
+            let rest = line.trim().strip_prefix(name)?.strip_prefix([' ', '\t', '=', ':'])?;
+            Some(rest.trim_start().trim_start_matches(['=', ':']).trim_start())
+        })?;
+        let quoted = |quote| value.strip_prefix(quote)?.rsplit_once(quote).map(|(inner, _)| inner);
+        Some(quoted('"').or(quoted('\'')).unwrap_or(value).to_string())
+    }
+
+    /// The text of a file of the image, if it is mounted from this machine.
+    fn mounted_text(&self, file: &Path) -> Option<String> {
         self.role.image.as_ref()?.volumes.iter().find_map(|volume| {
             let VolumeSource::Bind(source) = &volume.source else { return None };
             let below = file.strip_prefix(&volume.target).ok()?;
             let path: std::path::PathBuf = Path::new(source).iter().chain(below).collect();
-            Some((self.read)(&path)?.trim_end_matches('\n').to_string())
+            (self.read)(&path)
         })
     }
 
