@@ -15,6 +15,7 @@ use serde_json::Value;
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 use std::ops::Range;
+use std::path::PathBuf;
 
 /// What stands in the place of a secret.
 pub const MASK: &str = "***";
@@ -122,6 +123,8 @@ pub struct Secrets {
     values: BTreeSet<String>,
     /// The names of roles, users and databases. A secret that equals one is an ordinary word.
     names: BTreeSet<String>,
+    /// The files and folders that are mounted as secrets, relative to the scenario.
+    mounted: Vec<PathBuf>,
 }
 
 impl Secrets {
@@ -149,6 +152,7 @@ impl Secrets {
         let mut secrets = Secrets::default();
         for role in &spec.roles {
             secrets.names.insert(role.name.clone());
+            secrets.mounted.extend(stand_ins::mounted_secrets(role, &spec.folder));
             if let Some(server) = &role.server {
                 secrets.names.extend([server.user.clone(), server.database.clone()]);
             }

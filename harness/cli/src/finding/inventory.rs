@@ -143,7 +143,7 @@ impl Inventory {
             let mut copy = File::create(target)?;
             if self.read.contains(own) {
                 let mut bytes = fs::read(source)?;
-                if secrets.is_some_and(|secrets| secrets.replace_in_file(&mut bytes)) {
+                if secrets.is_some_and(|secrets| secrets.replace_in_own_file(own, &mut bytes)) {
                     masked.push(own.clone());
                 }
                 copy.write_all(&bytes)?;

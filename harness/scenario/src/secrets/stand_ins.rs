@@ -7,12 +7,17 @@
 mod named_values;
 
 use super::{NO_SECRETS, Secrets, is_secret, name_in, url_passwords};
+use aftermath_core::cluster::Role;
+use aftermath_core::image::VolumeSource;
 use named_values::{Syntax, named_values, without_scheme};
 use std::collections::BTreeSet;
 use std::ops::Range;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 const STAND_IN: u8 = b'x';
+
+/// The folders in which Docker and Kubernetes give a container its secrets.
+const SECRET_FOLDERS: [&str; 2] = ["/run/secrets", "/var/run/secrets"];
 
 impl Secrets {
     /// Adds the secret of a variable, if it has one.
@@ -28,6 +33,9 @@ impl Secrets {
             Ok(text) => text.to_string(),
             Err(_) => bytes.iter().copied().map(char::from).collect(),
         };
+        if self.is_mounted(path) {
+            text.lines().for_each(|line| self.add(line.trim()));
+        }
         let mut found = named_values(&text, Syntax::of_file(path, &text));
         for password in url_passwords(&text) {
             // A program may build the URL from a template.
@@ -75,6 +83,19 @@ impl Secrets {
         !found.is_empty()
     }
 
+    /// The same for the file of the scenario at `path`. All of a mounted secret is replaced.
+    pub fn replace_in_own_file(&self, path: &Path, bytes: &mut [u8]) -> bool {
+        if !self.is_mounted(path) {
+            return self.replace_in_file(bytes);
+        }
+        bytes.iter_mut().filter(|byte| !b"\r\n".contains(byte)).for_each(|byte| *byte = STAND_IN);
+        true
+    }
+
+    fn is_mounted(&self, path: &Path) -> bool {
+        self.mounted.iter().any(|mounted| path.starts_with(mounted))
+    }
+
     /// The value of a variable with stand-ins. Under a secret name, even a short value is replaced.
     pub fn replace_in_variable(&self, name: &str, value: &str) -> String {
         let mut bytes = value.as_bytes().to_vec();
@@ -92,6 +113,22 @@ impl Secrets {
     pub(crate) fn replace_in_setting(&self, path: &str, value: &str) -> String {
         self.replace_in_variable(name_in(path, value), value)
     }
+}
+
+/// The sources that a role mounts as secrets, relative to the scenario's folder.
+pub(super) fn mounted_secrets(role: &Role, folder: &Path) -> Vec<PathBuf> {
+    let real = |path: &Path| path.canonicalize().ok();
+    let volumes = role.image.iter().flat_map(|image| &image.volumes);
+    let sources = volumes.filter_map(|volume| {
+        let VolumeSource::Bind(source) = &volume.source else { return None };
+        SECRET_FOLDERS.iter().find(|secrets| Path::new(&volume.target).starts_with(secrets))?;
+        // The file may be packed under the name of a link, or under that of its target.
+        let linked = real(&folder.join(source)).zip(real(&folder.join(".")));
+        let target =
+            linked.and_then(|(file, top)| Some(file.strip_prefix(top).ok()?.to_path_buf()));
+        Some([Some(PathBuf::from(source.trim_start_matches("./"))), target])
+    });
+    sources.flatten().flatten().collect()
 }
 
 /// The places of a secret, which is not empty, in a file.
