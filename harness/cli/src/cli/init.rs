@@ -60,7 +60,7 @@ const OWN_WORKSPACE: &str = "
 pub fn init(args: &InitArgs, templates: &Templates) -> Result<Exit, UsageError> {
     let printed = match templates.engines().find(|it| args.template.as_deref() == Some(it.name)) {
         Some(engine) => write_translation(args, engine)?,
-        None if args.template.as_deref() == Some(APPLICATION) && args.from.is_some() => {
+        None if args.template.as_deref() == Some(APPLICATION) && !args.from.is_empty() => {
             write_compose(args).map_err(|message| wrong(harmless(&message)))?
         }
         None => write_template(args, templates).map_err(|message| wrong(harmless(&message)))?,
@@ -78,7 +78,7 @@ fn write_compose(args: &InitArgs) -> Result<String, String> {
         return Err(format!("{flag} does not apply to a Compose file; omit it"));
     }
     let out = args.out.clone().unwrap_or_default();
-    let imported = compose::import(args.from.as_deref().expect("it is given"), &out)?;
+    let imported = compose::import(&args.from, &out)?;
     let name = format!("{}.toml", imported.name);
     let files = [(out.join(&name), imported.scenario)];
     reject_conflicts(&files, "app --from FILE")?;
@@ -96,7 +96,10 @@ fn write_translation(args: &InitArgs, engine: &Engine) -> Result<String, UsageEr
     if args.source.is_some() {
         return Err(wrong(format!("the template `{}` has no crate; omit --source", engine.name)));
     }
-    let from = args.from.as_deref();
+    if args.from.len() > 1 {
+        return Err(wrong(format!("the template `{}` takes --from only once", engine.name)));
+    }
+    let from = args.from.first().map(PathBuf::as_path);
     let is_url = from.is_some_and(running_job::is_url);
     if let Some(from) = from.filter(|from| engine.name == "flink" && (is_url || from.is_dir())) {
         return write_import(args, engine, from);
@@ -171,7 +174,7 @@ fn how_to_run(args: &InitArgs) -> String {
 
 fn write_template(args: &InitArgs, templates: &Templates) -> Result<String, String> {
     let template = templates.find(args.template.as_deref())?;
-    if args.from.is_some() {
+    if !args.from.is_empty() {
         return Err(format!(
             "the template `{}` reads no configuration; write `init app --from compose.yaml`, \
              `init flink --from FILE` or `init kafka-streams --from FILE`",
@@ -408,7 +411,7 @@ mod tests {
         fn args(&self, source: Option<&str>) -> InitArgs {
             let out = Some(self.0.clone());
             let source = source.map(String::from);
-            InitArgs { template: None, out, source, from: None, job: None, save: None }
+            InitArgs { template: None, out, source, from: Vec::new(), job: None, save: None }
         }
     }
 

@@ -7,6 +7,7 @@
 //! | a volume of several services | a shared folder |
 //! | a file or a folder of the project | a copy for each run |
 //! | a folder that does not exist yet | as a volume |
+//! | a `tmpfs` | the same |
 //! | anything else of the machine, such as Docker's socket | nothing |
 
 use super::kinds::Kind;
@@ -25,14 +26,18 @@ const MACHINE_FOLDERS: [&str; 7] =
 pub struct Mounts {
     /// The value of `volumes`.
     pub volumes: Vec<String>,
+    pub tmpfs: Vec<String>,
     pub ignored: Vec<String>,
     /// The shared folders among the volumes.
     pub shared: Vec<String>,
 }
 
 /// `out` is the absolute path of the scenario's folder.
-pub fn of(service: &Service, kind: Kind, project: &Project, out: &Path) -> Mounts {
+pub fn of(service: &Service, kind: Kind, project: &Project, out: &Path) -> Result<Mounts, String> {
     let mut mounts = Mounts::default();
+    for written in &service.tmpfs {
+        mounts.add_tmpfs(written.split(':').next().unwrap_or_default());
+    }
     for mount in &service.volumes {
         let target = mount.target.trim_end_matches('/');
         let source = project.folder.join(&mount.source);
@@ -41,6 +46,15 @@ pub fn of(service: &Service, kind: Kind, project: &Project, out: &Path) -> Mount
         let is_data = matches!(kind, Kind::Server(_)) && is_within(target.as_ref(), &DATA_FOLDERS);
         let is_of_machine = !source.starts_with(&project.folder)
             && (is_within(&source, &MACHINE_FOLDERS) || source.parent().is_none());
+        let is_lost = !source.starts_with(&project.folder) && !source.exists();
+        if project.is_saved && mount.kind == "bind" && is_lost && !is_of_machine && !is_data {
+            return Err(format!(
+                "mounts {}, which is not here, so this file comes from another folder or machine\n\
+                 Save it again with relative paths:\n  \
+                 docker compose config --format json --no-path-resolution >compose.json",
+                mount.source
+            ));
+        }
         // Docker would create a missing folder. A missing file is a mistake that the run reports.
         let is_file = source.is_file() || !source.exists() && source.extension().is_some();
         if mount.kind == "bind" && !is_file && !is_of_machine && !is_data && !source.exists() {
@@ -61,15 +75,23 @@ pub fn of(service: &Service, kind: Kind, project: &Project, out: &Path) -> Mount
                 mounts.volumes.push(format!("{name}:{target}"));
                 mounts.shared.push(name);
             }
+            "tmpfs" => mounts.add_tmpfs(target),
             other => mounts.ignored.push(format!("the {other} mount {target}")),
         }
     }
     mounts.add_files(&service.secrets, &project.secrets, "/run/secrets", (project, out));
     mounts.add_files(&service.configs, &project.configs, "/", (project, out));
-    mounts
+    Ok(mounts)
 }
 
 impl Mounts {
+    fn add_tmpfs(&mut self, target: &str) {
+        // Each node has this one anyway.
+        if !target.starts_with("/dev/shm") {
+            self.tmpfs.push(target.trim_end_matches('/').to_string());
+        }
+    }
+
     fn add_files(
         &mut self,
         used: &[Mount],

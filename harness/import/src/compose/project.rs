@@ -12,6 +12,16 @@ use std::process::{Command, Stdio};
 /// The plug-in of Docker, and the same program by itself.
 const COMMANDS: [&[&str]; 2] = [&["docker", "compose"], &["docker-compose"]];
 
+/// The names under which Compose looks for a file, and for the one that overrides it, in its order.
+const USUAL_FILES: [&str; 4] =
+    ["compose.yaml", "compose.yml", "docker-compose.yml", "docker-compose.yaml"];
+const OVERRIDE_FILES: [&str; 4] = [
+    "compose.override.yml",
+    "compose.override.yaml",
+    "docker-compose.override.yml",
+    "docker-compose.override.yaml",
+];
+
 #[derive(Deserialize)]
 pub struct Project {
     pub name: String,
@@ -23,6 +33,12 @@ pub struct Project {
     /// The real path of the folder that has the file.
     #[serde(skip)]
     pub folder: PathBuf,
+    /// The file that was merged without being named.
+    #[serde(skip)]
+    pub override_file: Option<PathBuf>,
+    /// Whether it was resolved earlier, and so perhaps elsewhere.
+    #[serde(skip)]
+    pub is_saved: bool,
     /// What Compose has said while it resolved the file, such as that a variable is not set.
     #[serde(skip)]
     pub warnings: BTreeSet<String>,
@@ -47,6 +63,10 @@ pub struct Service {
     pub volumes: Vec<Mount>,
     pub secrets: Vec<Mount>,
     pub configs: Vec<Mount>,
+    pub tmpfs: Vec<String>,
+    pub init: bool,
+    pub stop_signal: Option<String>,
+    pub stop_grace_period: Option<String>,
     pub hostname: Option<String>,
     pub container_name: Option<String>,
     pub links: Vec<String>,
@@ -94,6 +114,7 @@ pub struct Mount {
     pub kind: String,
     pub source: String,
     pub target: String,
+    pub read_only: bool,
 }
 
 #[derive(Deserialize, Default)]
@@ -109,13 +130,23 @@ pub struct Provided {
 }
 
 impl Project {
-    pub fn read(file: &Path) -> Result<Project, String> {
+    /// Whether any service waits until this one meets a condition.
+    pub fn awaits(&self, name: &str, condition: &str) -> bool {
+        let mut dependencies = self.services.values().filter_map(|it| it.depends_on.get(name));
+        dependencies.any(|dependency| dependency.condition == condition)
+    }
+
+    /// Reads one file or several, of which the later ones override the earlier.
+    pub fn read(files: &[PathBuf]) -> Result<Project, String> {
+        let [file, further @ ..] = files else { return Err("no file is named".to_string()) };
         let real = file.canonicalize().map_err(|error| format!("cannot read it: {error}"))?;
         let is_json = file.extension().is_some_and(|ending| ending.eq_ignore_ascii_case("json"));
-        let (json, warnings) = if is_json {
+        let is_saved = is_json && further.is_empty();
+        let override_file = override_of(file).filter(|_| further.is_empty());
+        let (json, warnings) = if is_saved {
             (ConfigFile::read(file).map_err(|error| error.message)?.text, BTreeSet::new())
         } else {
-            resolve(file)?
+            resolve(files.iter().chain(&override_file))?
         };
         let help =
             "give --from the Compose file, or what `docker compose config --format json` prints";
@@ -133,8 +164,17 @@ impl Project {
         }
         let project = Project::deserialize(&value)
             .map_err(|_| format!("it lacks the `name` or the `services` of a project; {help}"))?;
-        Ok(Project { folder: real.parent().unwrap_or(&real).to_path_buf(), warnings, ..project })
+        let folder = real.parent().unwrap_or(&real).to_path_buf();
+        Ok(Project { folder, override_file, is_saved, warnings, ..project })
     }
+}
+
+/// The file that `docker compose up` would merge into this one.
+fn override_of(file: &Path) -> Option<PathBuf> {
+    let first_of = |names: [&str; 4]| {
+        names.into_iter().map(|name| file.with_file_name(name)).find(|path| path.is_file())
+    };
+    first_of(USUAL_FILES).filter(|usual| usual == file).and(first_of(OVERRIDE_FILES))
 }
 
 /// Compose writes each dollar sign as two.
@@ -147,8 +187,10 @@ fn unescape(value: &mut Value) {
     }
 }
 
-/// The JSON of a file, and the variables that it uses although they are not set.
-fn resolve(file: &Path) -> Result<(String, BTreeSet<String>), String> {
+/// The JSON of the merged files, and the variables that they use although they are not set.
+fn resolve<'a>(
+    files: impl Iterator<Item = &'a PathBuf>,
+) -> Result<(String, BTreeSet<String>), String> {
     let run = |command: &[&str], arguments: &[&str]| {
         let mut program = Command::new(command[0]);
         program.args(&command[1..]).args(arguments).stdin(Stdio::null()).output().ok()
@@ -158,14 +200,16 @@ fn resolve(file: &Path) -> Result<(String, BTreeSet<String>), String> {
         let version = run(command, &["version", "--short"]);
         version.is_some_and(|it| it.status.success() && !it.stdout.starts_with(b"1."))
     };
-    let path = file.to_string_lossy();
-    let arguments = ["--file", &path, "config", "--format", "json"];
+    let paths = Vec::from_iter(files.map(|file| file.to_string_lossy()));
+    let mut arguments = Vec::from_iter(paths.iter().flat_map(|path| ["--file", path]));
+    arguments.extend(["config", "--format", "json"]);
     let Some(output) = COMMANDS.into_iter().find(is_usable).and_then(|it| run(it, &arguments))
     else {
         return Err(format!(
             "reading it needs Docker Compose 2 or later, which is not installed\nRun this where it \
-             is, and give --from the result:\n  docker compose {} >compose.json",
-            script_of_words(&arguments.map(String::from))
+             is, and give --from the result:\n  docker compose {} --no-path-resolution \
+             >compose.json",
+            script_of_words(&Vec::from_iter(arguments.into_iter().map(String::from)))
         ));
     };
     let errors = String::from_utf8_lossy(&output.stderr);

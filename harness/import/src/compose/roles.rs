@@ -1,11 +1,11 @@
 //! Makes a role of each service.
 
+use super::ignored;
 use super::kinds::{self, Kind};
 use super::mounts::{self, Mounts};
 use super::project::{Project, Service};
 use aftermath_core::cluster::{FOLLOWER, LEADER, OTHERS};
-use aftermath_core::image::script_of_words;
-use serde_json::Value;
+use aftermath_core::image::{OWN_HEALTH_CHECK, script_of_health_check, script_of_words};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
@@ -28,12 +28,15 @@ pub struct Role {
     pub ready: Option<String>,
     pub workdir: Option<String>,
     pub uid: Option<u32>,
+    pub has_init: bool,
+    pub stop_signal: Option<String>,
+    pub grace: Option<String>,
     pub after: BTreeSet<String>,
     pub hosts: BTreeSet<String>,
     pub vars: BTreeMap<String, String>,
     pub mounts: Mounts,
-    /// The first port at which it listens, as far as the file says.
-    pub port: Option<u16>,
+    /// The ports at which it listens, as far as the file says.
+    pub ports: Vec<u16>,
     /// The keys of the service that have no effect.
     pub ignored: Vec<String>,
 }
@@ -97,20 +100,23 @@ fn role(name: &str, service: &Service, project: &Project, out: &Path) -> Result<
         count: service.count(),
         entrypoint: service.entrypoint.as_deref().map(script_of_words),
         start: service.command.as_deref().filter(|it| !it.is_empty()).map(script_of_words),
-        ready: probe(service).filter(|_| kind == Kind::Program),
+        ready: probe(name, service, project).filter(|_| kind == Kind::Program),
         workdir: service.working_dir.clone(),
         uid: service.user.as_deref().and_then(uid),
+        has_init: service.init,
+        stop_signal: service.stop_signal.clone(),
+        grace: service.stop_grace_period.as_deref().map(span).transpose()?,
         after: service.depends_on.keys().map(|other| host_label(other)).collect(),
         hosts: host_names(name, service, project),
         vars: (service.environment.iter())
             .filter_map(|(name, value)| Some((name.clone(), value.clone()?)))
             .collect(),
-        mounts: mounts::of(service, kind, project, out),
-        port: port(service),
+        mounts: mounts::of(service, kind, project, out)?,
+        ports: ports(service),
         ignored: Vec::new(),
     };
     role.hosts.remove(&role.name);
-    role.ignored = ignored(service, &role);
+    role.ignored = ignored::keys(service, &role);
     let is_usable = |host: &String| {
         let is_name = host.chars().all(|next| next.is_ascii_alphanumeric() || "-_.".contains(next));
         is_name && host != "localhost"
@@ -141,13 +147,28 @@ fn host_names(name: &str, service: &Service, project: &Project) -> BTreeSet<Stri
     names
 }
 
-fn probe(service: &Service) -> Option<String> {
-    let check = service.healthcheck.as_ref().filter(|check| !check.disable)?;
-    match &check.test[..] {
-        [form, words @ ..] if form == "CMD" && !words.is_empty() => Some(script_of_words(words)),
-        [form, words @ ..] if form == "CMD-SHELL" && !words.is_empty() => Some(words.join(" ")),
-        _ => None,
+fn probe(name: &str, service: &Service, project: &Project) -> Option<String> {
+    match &service.healthcheck {
+        Some(check) if check.disable => None,
+        Some(check) if !check.test.is_empty() => script_of_health_check(&check.test),
+        _ => project.awaits(name, "service_healthy").then(|| OWN_HEALTH_CHECK.to_string()),
     }
+}
+
+/// A time as a scenario writes it, for one such as "1m30s".
+fn span(written: &str) -> Result<String, String> {
+    let is_unit = |next: char| next.is_alphabetic();
+    let numbers = written.split(is_unit).filter(|number| !number.is_empty());
+    let units = written.split(|next| !is_unit(next)).filter(|unit| !unit.is_empty());
+    let parts = numbers.zip(units).map(|(number, unit)| {
+        let lengths_ms = [("h", 3_600_000.0), ("m", 60_000.0), ("s", 1_000.0), ("ms", 1.0)];
+        let (_, ms) = lengths_ms.into_iter().find(|(name, _)| *name == unit)?;
+        Some(number.parse::<f64>().ok()? * ms)
+    });
+    let ms = parts.sum::<Option<f64>>().filter(|ms| *ms >= 0.0 && written.ends_with(is_unit));
+    let ms = ms.ok_or(format!("has the `stop_grace_period` {written}; write one such as 30s"))?;
+    let ms = (ms as u64).max(1);
+    Ok(if ms.is_multiple_of(1_000) { format!("{}s", ms / 1_000) } else { format!("{ms}ms") })
 }
 
 fn uid(user: &str) -> Option<u32> {
@@ -157,45 +178,12 @@ fn uid(user: &str) -> Option<u32> {
     }
 }
 
-fn port(service: &Service) -> Option<u16> {
+fn ports(service: &Service) -> Vec<u16> {
     let exposed = service
         .expose
         .iter()
         .filter_map(|port| port.to_string().trim_matches('"').split('/').next()?.parse().ok());
-    service.ports.iter().map(|port| port.target).chain(exposed).next()
-}
-
-fn ignored(service: &Service, role: &Role) -> Vec<String> {
-    let mut ignored: Vec<String> = service.others.keys().cloned().collect();
-    let deploy = service
-        .deploy
-        .iter()
-        .filter(|(key, it)| *key != "replicas" && **it != Value::Object(Default::default()));
-    ignored.extend(deploy.map(|(key, _)| format!("deploy.{key}")));
-    match &service.healthcheck {
-        Some(check) if role.ready.is_some() => {
-            ignored.extend(check.others.keys().map(|key| format!("healthcheck.{key}")));
-        }
-        Some(_) => ignored.push("healthcheck".to_string()),
-        None => {}
-    }
-    let is_stand_in = role.kind == Kind::MailCatcher;
-    let keys = [
-        ("depends_on", role.is_server() && !service.depends_on.is_empty()),
-        ("environment", is_stand_in && !role.vars.is_empty()),
-        ("command", is_stand_in && role.start.is_some()),
-        ("volumes", is_stand_in && !service.volumes.is_empty()),
-        ("networks", service.networks.keys().any(|name| name != "default")),
-        ("ports", !service.ports.is_empty()),
-        ("replicas", role.is_server() && role.count > 1),
-        ("restart", service.restart.is_some()),
-        ("user", service.user.is_some() && role.uid.is_none()),
-    ];
-    ignored
-        .extend(keys.into_iter().filter(|(_, is_ignored)| *is_ignored).map(|(key, _)| key.into()));
-    ignored.extend(role.mounts.ignored.iter().cloned());
-    ignored.sort();
-    ignored
+    service.ports.iter().map(|port| port.target).chain(exposed).collect()
 }
 
 /// Each name must mean one host. The nodes of the role `web` are `web1`, `web2` and so on.

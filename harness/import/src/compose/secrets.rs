@@ -1,17 +1,25 @@
 //! Puts a stand-in in the place of each password and key. A run reaches nothing outside its sandbox,
 //! so any value will do, if a server and its clients have the same one.
 
+use super::kinds::{self, Kind};
+use super::mounted_text;
 use super::project::{Project, Service};
 use aftermath_scenario::Secrets;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
-/// A shorter secret is replaced only where its place tells that it is one.
+/// A shorter secret occurs in other texts by chance.
 const DISTINCTIVE_LENGTH: usize = 6;
 
 /// A value of this length with letters and digits may be random.
 const RANDOM_LENGTH: usize = 12;
+
+/// So many letters and digits in a row are a token under any name, if they are mixed.
+const TOKEN_LENGTH: usize = 20;
+
+/// The words before the credentials in a header of HTTP.
+const SCHEMES: [&str; 3] = ["Basic ", "Bearer ", "Token "];
 
 /// The starts of the keys that well-known providers issue, which are secrets under any name.
 const ISSUED_STARTS: [&str; 9] =
@@ -19,6 +27,8 @@ const ISSUED_STARTS: [&str; 9] =
 
 /// Programs check these starts of a key.
 const KEPT_STARTS: [&str; 6] = ["base64:", "pk_test_", "rk_test_", "sk_test_", "whsec_", "SG."];
+
+const QUOTES: [&str; 3] = ["", "'", "\""];
 
 /// The options of commands whose value is a password.
 const OPTIONS: [&str; 5] = ["--requirepass", "--masterauth", "--pass", "--password", "--token"];
@@ -32,6 +42,7 @@ pub struct Found {
 }
 
 pub fn replace(project: &mut Project) -> Found {
+    drop_checks_of_servers(project);
     let stand_ins = stand_ins(project);
     let mut found = Found::default();
     for (service_name, service) in &mut project.services {
@@ -48,6 +59,16 @@ pub fn replace(project: &mut Project) -> Found {
         }
     }
     found
+}
+
+/// These never reach the scenario, so a password in one needs no care.
+fn drop_checks_of_servers(project: &mut Project) {
+    let kinds = project.services.iter().map(|(name, service)| kinds::of(name, service, project));
+    for (kind, service) in Vec::from_iter(kinds).into_iter().zip(project.services.values_mut()) {
+        if let (Kind::Server(_), Some(check)) = (kind, &mut service.healthcheck) {
+            check.test.clear();
+        }
+    }
 }
 
 const COMMANDS: [&str; 3] = ["entrypoint", "command", "healthcheck"];
@@ -83,7 +104,49 @@ fn stand_ins(project: &mut Project) -> BTreeMap<String, String> {
     // A password that is also a name hides nothing, and a program may have it as its default.
     secrets.retain(|secret| !ordinary.contains(secret) && !Secrets::is_well_known(secret));
     let numbered = secrets.into_iter().enumerate();
-    numbered.map(|(number, secret)| (secret.clone(), stand_in(&secret, number))).collect()
+    let mut stand_ins: BTreeMap<String, String> =
+        numbered.map(|(number, secret)| (secret.clone(), stand_in(&secret, number))).collect();
+    // A word such as "development" may stand elsewhere with another meaning, or with the same one.
+    let all_texts = project.services.values_mut().flat_map(texts);
+    let rests = all_texts.map(|(name, before, text)| replaced(&name, &before, text, &stand_ins));
+    let rests = Vec::from_iter(rests);
+    stand_ins.retain(|secret, _| !rests.iter().any(|rest| still_has(rest, secret)));
+    for password in passwords_in_files(project, &Vec::from_iter(stand_ins.keys().map(|it| &**it))) {
+        stand_ins.remove(&password);
+    }
+    stand_ins
+}
+
+/// A short secret counts only as a whole word.
+fn still_has(text: &str, secret: &str) -> bool {
+    text.match_indices(secret).any(|(at, _)| {
+        let is_within_word = text[..at].ends_with(char::is_alphanumeric)
+            || text[at + secret.len()..].starts_with(char::is_alphanumeric);
+        secret.len() >= DISTINCTIVE_LENGTH || !is_within_word
+    })
+}
+
+/// Those of the secrets that are passwords of servers, and that a service has only from a mounted file.
+fn passwords_in_files(project: &mut Project, secrets: &[&str]) -> Vec<String> {
+    let own_texts = project.services.values_mut().map(|service| {
+        Vec::from_iter(texts(service).into_iter().map(|(_, _, text)| decoded(text))).join("\n")
+    });
+    let own_texts = Vec::from_iter(own_texts);
+    let mut of_servers = BTreeSet::new();
+    let mut only_in_files = BTreeSet::new();
+    for ((name, service), own) in project.services.iter().zip(own_texts) {
+        let (written, others): (Vec<&str>, Vec<&str>) =
+            secrets.iter().partition(|secret| own.contains(**secret));
+        let mounted = mounted_text::found_in(service, project, &others);
+        if matches!(kinds::of(name, service, project), Kind::Server(_)) {
+            of_servers.extend(written.iter().chain(&mounted).copied());
+        }
+        // A password in a URL is that of a server too, whatever its image is called.
+        let in_urls = Vec::from_iter(Secrets::in_urls(&own).into_iter().map(|place| &own[place]));
+        of_servers.extend(written.iter().filter(|secret| in_urls.contains(secret)));
+        only_in_files.extend(mounted);
+    }
+    of_servers.intersection(&only_in_files).map(ToString::to_string).collect()
 }
 
 /// The parts of a text that are secrets by their place.
@@ -108,6 +171,16 @@ fn places(name: &str, before: &str, text: &str) -> Vec<Range<usize>> {
         places.push(last_part);
     }
     places.extend(after_names(text));
+    // Go's driver for MySQL takes `user:password@tcp(host)/database`.
+    if let Some((account, _)) = text.split_once("@tcp(") {
+        places.extend(account.rfind(':').map(|colon| colon + 1..account.len()));
+    }
+    // The word before a token is no secret.
+    places.retain(|place| !SCHEMES.iter().any(|scheme| text[place.start..].starts_with(scheme)));
+    places.extend(after_schemes(name, text));
+    if !COMMANDS.contains(&name) {
+        places.extend(tokens(text));
+    }
     // A script may name a variable there, and an option may be followed by the next one.
     let is_whole_variable = is_secret(name, text);
     places.retain(|place| {
@@ -115,6 +188,40 @@ fn places(name: &str, before: &str, text: &str) -> Vec<Range<usize>> {
     });
     places.sort_by_key(|place| (place.start, Reverse(place.end)));
     places.dedup_by(|later, earlier| later.start < earlier.end);
+    places
+}
+
+fn after_schemes(name: &str, text: &str) -> Vec<Range<usize>> {
+    let is_end = |next: char| next.is_whitespace() || ",;\"'".contains(next);
+    if let Some(scheme) = SCHEMES.iter().find(|it| text.starts_with(**it) && is_secret(name, text))
+    {
+        return std::iter::once(scheme.len()..text.len()).collect();
+    }
+    let schemes = SCHEMES.iter().flat_map(|scheme| text.match_indices(scheme));
+    let starts = schemes.map(|(at, scheme)| at + scheme.len());
+    let places =
+        starts.map(|start| start..text[start..].find(is_end).map_or(text.len(), |it| start + it));
+    // A title may begin with such a word too.
+    let is_header = text.to_lowercase().contains("authorization");
+    places.filter(|place| is_header || looks_random(&text[place.clone()])).collect()
+}
+
+/// The parts of a text that look like issued tokens. Paths and checksums are none.
+fn tokens(text: &str) -> Vec<Range<usize>> {
+    let mut places = Vec::new();
+    let mut start = 0;
+    for run in
+        text.as_bytes().chunk_by(|a, b| a.is_ascii_alphanumeric() == b.is_ascii_alphanumeric())
+    {
+        // The name of a class has few digits, as in `Log4j2ConfigurationFactory`.
+        let numbers = run.split(|byte| !byte.is_ascii_digit()).filter(|digits| !digits.is_empty());
+        let is_mixed = numbers.clone().count() >= 2 && numbers.map(<[u8]>::len).sum::<usize>() >= 3;
+        if run.len() >= TOKEN_LENGTH && is_mixed && !text[..start].ends_with("sha256:") {
+            places.push(start..start + run.len());
+        }
+        start += run.len();
+    }
+    places.retain(|_| !text.starts_with('/'));
     places
 }
 
@@ -156,10 +263,11 @@ fn is_secret(name: &str, value: &str) -> bool {
     let ends_as_secret =
         ["KEY", "PW", "PWD"].contains(&last_word) || Secrets::is_secret(last_word, value);
     let is_named = Secrets::is_secret(&name, value) && (ends_as_secret || looks_random(value));
-    let is_salt = ["SALT", "PEPPER"].contains(&last_word) && value.len() >= DISTINCTIVE_LENGTH;
+    let is_keyed =
+        ["PAT", "PEPPER", "SALT"].contains(&last_word) && value.len() >= DISTINCTIVE_LENGTH;
     let is_issued =
         ISSUED_STARTS.iter().any(|start| value.starts_with(start)) && looks_random(value);
-    !value.starts_with("/run/secrets/") && (is_named || is_salt || is_issued)
+    !value.starts_with("/run/secrets/") && (is_named || is_keyed || is_issued)
 }
 
 fn looks_random(value: &str) -> bool {
@@ -181,16 +289,17 @@ fn replaced(name: &str, before: &str, text: &str, stand_ins: &BTreeMap<String, S
         if before == "-a" && replaced == *secret {
             replaced.clone_from(stand_in);
         }
-        for option in [" -p", " -a "] {
-            let padded = format!(" {replaced} ");
-            let padded =
-                padded.replace(&format!("{option}{secret} "), &format!("{option}{stand_in} "));
+        for (option, quote) in
+            [" -p", " -a "].into_iter().flat_map(|it| QUOTES.map(|quote| (it, quote)))
+        {
+            let written = |password| format!("{option}{quote}{password}{quote} ");
+            let padded = format!(" {replaced} ").replace(&written(secret), &written(stand_in));
             replaced = padded[1..padded.len() - 1].to_string();
         }
     }
     // One secret may contain another, so the longest goes first.
     let mut distinctive = Vec::from_iter(stand_ins);
-    distinctive.retain(|(secret, _)| secret.len() >= DISTINCTIVE_LENGTH);
+    distinctive.retain(|(secret, _)| looks_random(secret));
     distinctive.sort_by_key(|(secret, _)| Reverse(secret.len()));
     for (secret, stand_in) in distinctive {
         replaced = replaced.replace(secret, stand_in);

@@ -1,5 +1,6 @@
 //! Writes the scenario, and the account that tells its reader how it was made.
 
+use super::ignored::could_change_verdict;
 use super::kinds::Kind;
 use super::project::Project;
 use super::roles::{Role, why_left_out};
@@ -10,19 +11,20 @@ use toml::Value;
 /// Most web frameworks listen here unless they are told otherwise.
 const USUAL_PORT: u16 = 8000;
 
+/// The ports at which servers speak HTTP by custom.
+const HTTP_PORTS: [u16; 10] = [80, 3000, 3001, 4000, 5000, 8000, 8001, 8080, 8081, 8888];
+
 const WIDTH: usize = 80;
 
 pub fn scenario(roles: &[Role]) -> String {
-    let programs = || roles.iter().filter(|role| role.kind == Kind::Program);
-    let first = programs().find(|role| role.port.is_some()).or(programs().next());
-    let first = first.expect("a project without a program is rejected");
-    let url = format!("http://{}:{}/", first.name, first.port.unwrap_or(USUAL_PORT));
+    let url = placeholder_url(roles);
     let mut text = format!(
         "\
 # EDIT: replace this input by a request that makes your application do its work.
 # Without [outputs], aftermath watches all that the input changes.
 [inputs.requests]
 http = \"POST {url}\"
+# body = {{ reference = \"{{id}}\", amount = 5 }}
 
 # A run can reach no third party. Remove the marks to give one a stand-in.
 # [servers.payments]
@@ -36,6 +38,28 @@ http = \"POST {url}\"
         text += &table(role);
     }
     text
+}
+
+/// The address of the program that is most likely to take the application's requests. One that speaks
+/// HTTP comes first, then one that has a role of the project behind it, and then one that is built here.
+fn placeholder_url(roles: &[Role]) -> String {
+    let programs = roles.iter().filter(|role| role.kind == Kind::Program);
+    let likelihood = |role: &&Role| {
+        (http_port(role).is_some(), !role.after.is_empty(), role.is_built, !role.ports.is_empty())
+    };
+    let role =
+        programs.rev().max_by_key(likelihood).expect("a project without a program is rejected");
+    let port = http_port(role).or(role.ports.first().copied()).unwrap_or(USUAL_PORT);
+    format!("http://{}:{port}/", role.name)
+}
+
+/// A port of the role that is customary for HTTP, or that its health check asks in HTTP.
+fn http_port(role: &Role) -> Option<u16> {
+    let checked = role.ready.as_ref().and_then(|script| {
+        let authority = script.split_once("http://")?.1.split(['/', ' ', '\'', '"']).next()?;
+        authority.split_once(':').map_or(Some(80), |(_, port)| port.parse().ok())
+    });
+    role.ports.iter().copied().find(|port| HTTP_PORTS.contains(port)).or(checked)
 }
 
 fn table(role: &Role) -> String {
@@ -72,9 +96,14 @@ fn table(role: &Role) -> String {
         ("ready", text(&role.ready)),
         ("workdir", text(&role.workdir)),
         ("uid", role.uid.map(Value::from)),
+        ("init", role.has_init.then_some(true.into())),
+        ("stop_signal", text(&role.stop_signal)),
+        ("grace", text(&role.grace)),
         ("after", list(role.after.iter().collect())),
         hosts,
         ("volumes", list(role.mounts.volumes.iter().collect())),
+        ("tmpfs", list(role.mounts.tmpfs.iter().collect())),
+        ("ignored", list(role.ignored.iter().filter(|key| could_change_verdict(key)).collect())),
     ]);
     let mut table = format!("\n{heading}\n{}", lines(keys));
     if !role.vars.is_empty() {
@@ -93,7 +122,9 @@ fn lines<'a>(keys: impl IntoIterator<Item = (&'a str, Option<Value>)>) -> String
 pub fn account(project: &Project, roles: &[Role], secrets: &Found) -> String {
     let width = project.services.keys().map(String::len).max().unwrap_or(0);
     let row = |service: &str, text: &str| wrapped(&format!("  {service:width$}  "), text);
-    let mut text = "Services:\n".to_string();
+    let merged = project.override_file.as_ref().map(|file| file.display());
+    let mut text = merged.map_or(String::new(), |file| format!("{file} is merged in.\n\n"));
+    text += "Services:\n";
     for role in roles {
         text += &row(&role.service, &describe(role));
     }
@@ -117,13 +148,14 @@ pub fn account(project: &Project, roles: &[Role], secrets: &Found) -> String {
     }
     if !secrets.replaced.is_empty() {
         text += &format!(
-            "\nThe scenario has stand-ins for the secrets in:\n{}",
+            "\nThe scenario has made-up values for the secrets in:\n{}",
             listed(&secrets.replaced)
         );
-        text += "If an image or a mounted file has one of these passwords too, write it back.\n";
+        text += "If an image has one of these passwords too, write it back.\n";
     }
     if !secrets.kept.is_empty() {
-        text += "\nThese passwords are copied, because they are defaults or also names:\n";
+        text += "\nThese passwords are copied, because they are defaults, or also stand in other\n\
+                 settings or in mounted files:\n";
         text += &listed(&secrets.kept);
     }
     let shared: BTreeSet<&str> =

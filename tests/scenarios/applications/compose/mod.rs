@@ -4,14 +4,15 @@ use crate::support::{PROGRAM, Ran, Scratch, assert_fits, command, finish, text_o
 use aftermath_core::cluster::{ClusterSpec, Role};
 use aftermath_core::image::plain_words;
 use aftermath_scenario::load_file;
+use serde_json::{Value, json};
 
 const RESOLVED: &str = include_str!("compose.json");
 
 /// Runs in a folder, and without any Docker.
-fn init(scratch: &Scratch, file: &str) -> Ran {
+fn init(scratch: &Scratch, files: &str) -> Ran {
     let mut program = command(PROGRAM);
     program.current_dir(scratch.path()).env("PATH", scratch.path());
-    program.args(["init", "app", "--from", file]);
+    program.args(["init", "app", "--from"]).args(files.split(' '));
     finish(program)
 }
 
@@ -114,5 +115,116 @@ fn a_file_that_cannot_be_translated_gets_an_error_with_the_service_and_the_cause
         init(&scratch, "compose.json").exits(2).complains(error);
     }
     scratch.write("compose.yaml", "services: {}");
-    init(&scratch, "compose.yaml").exits(2).complains("config --format json >compose.json");
+    init(&scratch, "compose.yaml").exits(2).complains("--no-path-resolution >compose.json");
+}
+
+/// The scenario for a project with these services, and what `init` has printed.
+fn scenario_of(scratch: &Scratch, services: Value) -> (String, Ran) {
+    scratch.write("compose.json", json!({ "name": "app", "services": services }).to_string());
+    let ran = init(scratch, "compose.json").exits(0);
+    load_file(scratch.at("app.toml").as_ref(), &super::registry()).unwrap();
+    (text_of(&scratch.at("app.toml")), ran)
+}
+
+#[test]
+fn the_keys_of_a_container_are_kept_and_no_name_decides() {
+    let services = json!({
+        "admin": { "image": "ftp", "ports": [{ "target": 21 }] },
+        "migrate": { "image": "app", "command": ["sh", "-c", "app migrate && app work"] },
+        "payment-initiator": { "image": "app" },
+        "web": {
+            "image": "app",
+            "ports": [{ "target": 5678 }, { "target": 8080 }],
+            "depends_on": { "admin": { "condition": "service_healthy" } },
+            "tmpfs": ["/run/app:size=1m"],
+            "volumes": [{ "type": "tmpfs", "target": "/cache" }],
+            "init": true,
+            "stop_signal": "SIGQUIT",
+            "stop_grace_period": "1m30s",
+            "read_only": true,
+            "labels": { "a": "b" },
+        },
+    });
+    let (text, _) = scenario_of(&Scratch::new("compose-keys"), services);
+    for line in [
+        "http://web:8080/",
+        "ready = \"HEALTHCHECK\"",
+        "init = true\nstop_signal = \"SIGQUIT\"\ngrace = \"90s\"",
+        "tmpfs = [\"/run/app\", \"/cache\"]\nignored = [\"read_only\"]",
+    ] {
+        assert!(text.contains(line), "{line} in {text}");
+    }
+    assert!(!text.contains("once"), "{text}");
+}
+
+#[test]
+fn a_token_is_replaced_under_any_name_and_no_other_variable_changes() {
+    let environment = json!({
+        "SECRET_KEY": "development",
+        "NODE_ENV": "development",
+        "HEADERS": "Authorization=Bearer MADEUP11",
+        "GITHUB_PAT": "MADEUP20",
+        "RPC_URL": "https://rpc.example/v3/MADEUP18abcdef0123456789",
+        "DSN": "app:MADEUP@tcp(db)/app",
+        "API_TOKEN": "Basic MADEUPletters",
+        "PING": "mysqladmin -p'MADEUP' ping",
+        "PLANS": "Basic 10,Pro 20",
+        "HASHER": "hashers.PBKDF2PasswordHasher",
+        "DB_PASSWORD": "k9x2q",
+        "LOGIN": "db:5432:postgres:k9x2q",
+    });
+    let services = json!({ "api": { "image": "app", "environment": environment } });
+    let (text, _) = scenario_of(&Scratch::new("compose-tokens"), services);
+    assert!(!text.contains("MADEUP"), "{text}");
+    for kept in
+        ["NODE_ENV = \"development\"", "=Bearer ", "Basic 10,", "PBKDF2Password", "= \"k9x2q\""]
+    {
+        assert!(text.contains(kept), "{kept} in {text}");
+    }
+}
+
+#[test]
+fn only_the_password_that_a_mounted_file_has_too_is_kept() {
+    let scratch = Scratch::new("compose-mounted");
+    scratch.write("redis.conf", "# requirepass none\nrequirepass \"ripe-pears\"\n");
+    scratch.write("app.env", "API_TOKEN=MADEUP12345678\n");
+    let mount = |name| json!([{ "type": "bind", "source": name, "target": format!("/{name}") }]);
+    let services = json!({
+        "api": {
+            "image": "app",
+            "environment": { "REDIS_URL": "redis://:ripe-pears@store", "API_TOKEN": "MADEUP12345678" },
+        },
+        "store": { "image": "redis", "command": ["/redis.conf"], "volumes": mount("redis.conf") },
+        "worker": { "image": "app", "volumes": mount("app.env") },
+    });
+    let (text, _) = scenario_of(&scratch, services);
+    assert!(text.contains(":ripe-pears@") && !text.contains("MADEUP"), "{text}");
+    let scenario = load_file(scratch.at("app.toml").as_ref(), &super::registry()).unwrap();
+    let store = role(scenario.services[0].config.cluster().unwrap(), "store");
+    assert_eq!(store.server.as_ref().unwrap().password, "ripe-pears");
+}
+
+#[test]
+fn a_file_that_was_saved_elsewhere_is_rejected() {
+    let scratch = Scratch::new("compose-moved");
+    scratch.write("compose.json", RESOLVED.replace("./app.conf", "/Users/somebody/shop"));
+    init(&scratch, "compose.json").exits(2).complains("--no-path-resolution");
+}
+
+#[cfg(unix)]
+#[test]
+fn compose_gets_the_override_file_or_the_files_that_are_named() {
+    use std::os::unix::fs::PermissionsExt;
+    let scratch = Scratch::new("compose-override");
+    let docker =
+        scratch.write("docker", "#!/bin/sh\n[ $2 = version ] || { echo \"$*\" >&2; exit 1; }\n");
+    std::fs::set_permissions(docker, std::fs::Permissions::from_mode(0o755)).unwrap();
+    for file in ["compose.yaml", "compose.override.yml", "test.yaml"] {
+        scratch.write(file, "");
+    }
+    init(&scratch, "compose.yaml")
+        .complains("--file compose.yaml --file compose.override.yml config");
+    init(&scratch, "test.yaml").complains("compose --file test.yaml config");
+    init(&scratch, "compose.yaml --from test.yaml")
+        .complains("compose.yaml --file test.yaml config");
 }

@@ -14,10 +14,10 @@ pub struct InitArgs {
     /// this program was built from
     #[arg(long, value_name = "PATH_OR_GIT_URL")]
     pub source: Option<String>,
-    /// For app, a Compose file or its resolved JSON; for flink and kafka-streams, a configuration
+    /// For app, a Compose file or its resolved JSON, repeatable to merge files; for flink and kafka-streams, a configuration
     /// file; for flink also the URL of a JobManager, or a folder of its responses
     #[arg(long, value_name = "FILE_OR_URL")]
-    pub from: Option<PathBuf>,
+    pub from: Vec<PathBuf>,
     /// Job to read, if the file or the cluster has several: its name, or the id of a running job
     #[arg(long, value_name = "JOB", requires = "from")]
     pub job: Option<String>,
