@@ -147,7 +147,7 @@ fn without_a_program_it_installs_from_its_own_checkout() {
     );
     let step = repository.step(&[("INPUT_PROGRAM", ""), ("PATH", &path), ("BUILT", PROGRAM)], 0);
     let checkout = root().canonicalize().unwrap();
-    let expected = format!("{}: install --locked --path . ", checkout.display());
+    let expected = format!("{}: install --locked --path . --features https ", checkout.display());
     assert!(step.ran.stdout.starts_with(&expected), "{}", step.ran.stdout);
     assert_eq!(step.summary, repository.report());
 }

@@ -84,7 +84,7 @@ if [ -z "$program" ]; then
     checkout=$(cd "$(dirname "$0")/../../.." && pwd)
     root=$RUNNER_TEMP/aftermath
     # In the action's checkout, a toolchain file of the calling repository does not apply.
-    (cd "$checkout" && cargo install --locked --path . \
+    (cd "$checkout" && cargo install --locked --path . --features https \
         --root "$root" --target-dir "$root/target") 2>&1 | tee "$log" ||
         fail $? "the installation failed"
     program=$root/bin/aftermath
