@@ -2,31 +2,16 @@
 
     shop.py PROGRAM OUT [IMAGES]
 
-IMAGES is an OCI folder. Without it, aftermath takes the images from Docker. Root runs the program as
-the user nobody, who then cannot read the machine's own PostgreSQL and Redis."""
+IMAGES is an OCI folder. Without it, aftermath takes the images from Docker."""
 
 import json
 import os
-import shutil
-import subprocess
 import sys
-import tempfile
 from pathlib import Path
 
+from user import aftermath, project
+
 EXAMPLE = Path(__file__).resolve().parents[2] / "scenarios/applications/compose"
-NOBODY = 65534
-WITHOUT_ROOT = f"""
-[ ! -d /usr/lib/postgresql ] || mount -t tmpfs none /usr/lib/postgresql
-[ ! -e /usr/bin/redis-server ] || mount --bind /dev/null /usr/bin/redis-server
-exec setpriv --reuid {NOBODY} --regid {NOBODY} --clear-groups "$@"
-"""
-
-
-def aftermath(folder, *arguments, **variables):
-    drops_root = ["unshare", "--mount", "sh", "-ec", WITHOUT_ROOT, "sh"] if os.geteuid() == 0 else []
-    own = {"HOME": str(folder), "AFTERMATH_CACHE": str(folder / "cache"), **variables}
-    command = [*drops_root, folder / "aftermath", *arguments]
-    return subprocess.run(command, cwd=folder, env={**os.environ, **own}, check=False).returncode
 
 
 def sweep(folder, idempotent, *options):
@@ -38,8 +23,8 @@ def sweep(folder, idempotent, *options):
     by_hand = (folder / "by-hand.toml.in").read_text()
     assert len([line for line in by_hand.splitlines() if line]) <= 15
     scenario.write_text(f"{by_hand}\n{written[written.index('[servers.db]'):]}")
-    code = aftermath(folder, "sweep", "shop.toml", "--out", idempotent, *options)
-    lines = (folder / idempotent / "records.jsonl").read_text().splitlines()
+    code = aftermath(folder, "sweep", "shop.toml", "--out", f"out/{idempotent}", *options)
+    lines = (folder / "out" / idempotent / "records.jsonl").read_text().splitlines()
     return code, [run for run in map(json.loads, lines) if run["status"] == "broken"]
 
 
@@ -58,18 +43,7 @@ def check(folder, options):
     assert sweep(folder, "yes", *options) == (0, [])
 
 
-with tempfile.TemporaryDirectory() as temporary:
-    shop = Path(temporary)
-    shutil.copytree(EXAMPLE, shop, dirs_exist_ok=True)
-    shutil.copy(sys.argv[1], shop / "aftermath")
-    if len(sys.argv) > 3:
-        shutil.copytree(sys.argv[3], shop / "images")
-    if os.geteuid() == 0:
-        subprocess.run(["chown", "-R", f"{NOBODY}:{NOBODY}", shop], check=True)
-    try:
-        # The whole sweep takes several minutes, so the short size tries only the worker's crashes.
-        is_full = os.environ.get("WHOLE_SWEEP") == "yes"
-        check(shop, [] if is_full else ["--role", "worker", "--faults", "process-crash"])
-    finally:
-        for report in filter(Path.exists, [shop / "no", shop / "yes"]):
-            shutil.copytree(report, Path(sys.argv[2]) / report.name, dirs_exist_ok=True)
+with project(EXAMPLE, *sys.argv[1:]) as shop:
+    # The whole sweep takes several minutes, so the short size tries only the worker's crashes.
+    is_full = os.environ.get("WHOLE_SWEEP") == "yes"
+    check(shop, [] if is_full else ["--role", "worker", "--faults", "process-crash"])

@@ -28,7 +28,7 @@ guarantee = "at-least-once"
 const HOLDER: &str = r#"
 drain_within = "3s"
 vars = { HOLD = "no" }
-servers.broker = { use = "rabbitmq", image = "rabbitmq:3", queues = ["orders"] }
+servers.broker = { use = "rabbitmq", image = "rabbitmq:4", queues = ["orders"] }
 
 [[nodes]]
 role = "worker"
@@ -47,6 +47,22 @@ guarantee = "at-least-once"
 process-crash = { node = "worker" }
 at = "150ms"
 for = "100ms"
+"#;
+
+const CONTRACT: &str = r#"
+drain_within = "30s"
+inputs.orders = { http = "POST http://web:8000/", count = 2 }
+outputs.orders = { files = "data/orders", guarantee = "at-least-once" }
+
+[[nodes]]
+role = "web"
+image = "python:gosu"
+entrypoint = "python3 /contract.py serve"
+ready = "python3 /contract.py health"
+volumes = ["/data", "./contract.py:/contract.py"]
+tmpfs = ["/scratch"]
+stop_signal = "SIGQUIT"
+grace = "20s"
 "#;
 
 fn project() -> Project {
@@ -74,6 +90,20 @@ fn a_missing_sync_is_found_with_musl_and_in_a_static_program_without_a_shell() {
 
 #[test]
 #[ignore = "wide"]
+fn a_container_keeps_the_contract_of_the_manual() {
+    let project = project();
+    project
+        .folder
+        .write("contract.py", text_of("tests/applications/processes/programs/contract.py"));
+    project.folder.write("app.toml", CONTRACT);
+    let sweep = ["sweep", "app.toml", "--faults", "process-stop", "--step", "answer"];
+    project.aftermath(&sweep).exits(0);
+    project.edit("app.toml", "grace = \"20s\"", "");
+    project.aftermath(&sweep).exits(1);
+}
+
+#[test]
+#[ignore = "wide"]
 fn a_message_that_a_consumer_holds_at_a_rabbitmq_image_is_stuck_and_not_lost() {
     let project = project();
     project.folder.write("holder.py", text_of("tests/applications/processes/programs/holder.py"));
@@ -90,6 +120,8 @@ fn a_message_that_a_consumer_holds_at_a_rabbitmq_image_is_stuck_and_not_lost() {
 fn a_finding_replays_from_its_archive_only_with_the_same_image() {
     let project = super::project();
     project.edit("app.toml", "ACK_FIRST = \"\"", "ACK_FIRST = 'yes'");
+    project.folder.write("key", "abc\n");
+    project.edit("app.toml", "\"shared:/shared\"]", "'shared:/shared', './key:/run/secrets/key']");
     let sweep = ["sweep", "app.toml", "--faults", "process-crash", "--step", "truncate"];
     with_own_docker(&project, &sweep).exits(1);
     let broken = project.records().into_iter().find(|record| record.counts.lost > 0).unwrap();
@@ -105,6 +137,10 @@ fn a_finding_replays_from_its_archive_only_with_the_same_image() {
     let original = saved::worker(saved::OWN, "hello");
     let manifest = text_of(&receiver.folder.at("aftermath-replay/unpacked-archive/finding.json"));
     assert!(manifest.contains(&original.digest), "{manifest}");
+    assert_eq!(
+        text_of(&receiver.folder.at("aftermath-replay/unpacked-archive/files/key")),
+        "xxx\n"
+    );
 
     receiver.folder.write("images.tar", saved::worker(saved::OWN, "other").archive);
     with_own_docker(&receiver, &replay).exits(2).complains("--use worker:1=worker:1");
