@@ -6,7 +6,6 @@ use crate::cluster::sandbox::mounts::{Saved, mount_overlay};
 use crate::cluster::sandbox::prepared::copy_folder;
 use crate::cluster::sandbox::{layout, trust};
 use crate::images::{SHELL, tree};
-use crate::os::guard::remove_folder;
 use crate::os::installed::find_in;
 use aftermath_core::image::{Unpacked, VolumeSource, plain_words};
 use nix::mount::{MntFlags, umount2};
@@ -30,7 +29,8 @@ pub fn enter(node: &str, image: &Unpacked) -> io::Result<()> {
     write_settings(node, root)?;
     fs::create_dir_all(tree::locate(root, "/tmp")?)?;
 
-    remove_folder(layout::inside(&layout::tmpfs(node)).as_ref())?;
+    // `remove_folder` would start threads, and the agent must be able to fork.
+    fs::remove_dir_all(tmpfs(node, "")?)?;
     let mut mounts: Vec<(PathBuf, &str)> = Vec::new();
     for volume in &image.volumes {
         let source = match &volume.source {
