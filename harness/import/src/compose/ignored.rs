@@ -2,7 +2,6 @@
 
 use super::kinds::Kind;
 use super::project::Service;
-use super::roles::Role;
 use serde_json::Value;
 
 const NEVER_RESTARTS: &str = "restart: no";
@@ -21,37 +20,38 @@ pub fn could_change_verdict(key: &str) -> bool {
     key != "restart" && !HARMLESS.iter().any(|start| key.starts_with(start))
 }
 
-pub fn keys(service: &Service, role: &Role) -> Vec<String> {
-    let mut ignored: Vec<String> = service.others.keys().cloned().collect();
+/// `left_out` has what its role has not taken of its mounts and its user.
+pub fn keys(service: &Service, kind: Kind, has_probe: bool, left_out: Vec<String>) -> Vec<String> {
+    let mut ignored = left_out;
+    ignored.extend(service.others.keys().cloned());
     let deploy = service
         .deploy
         .iter()
         .filter(|(key, it)| *key != "replicas" && **it != Value::Object(Default::default()));
     ignored.extend(deploy.map(|(key, _)| format!("deploy.{key}")));
     match &service.healthcheck {
-        Some(check) if role.ready.is_some() => {
+        Some(check) if has_probe => {
             ignored.extend(check.others.keys().map(|key| format!("healthcheck.{key}")));
         }
         Some(_) => ignored.push("healthcheck".to_string()),
         None => {}
     }
-    let is_stand_in = role.kind == Kind::MailCatcher;
+    let is_stand_in = kind == Kind::MailCatcher;
+    let is_server = is_stand_in || matches!(kind, Kind::Server(_));
     let keys = [
-        ("depends_on", role.is_server() && !service.depends_on.is_empty()),
-        ("environment", is_stand_in && !role.vars.is_empty()),
-        ("command", is_stand_in && role.start.is_some()),
+        ("depends_on", is_server && !service.depends_on.is_empty()),
+        ("environment", is_stand_in && service.environment.values().any(Option::is_some)),
+        ("command", is_stand_in && service.command.as_ref().is_some_and(|it| !it.is_empty())),
         ("volumes", is_stand_in && !service.volumes.is_empty()),
         (":ro of mounts", service.volumes.iter().any(|mount| mount.read_only)),
         ("networks", service.networks.keys().any(|name| name != "default")),
         ("ports", !service.ports.is_empty()),
-        ("replicas", role.is_server() && role.count > 1),
+        ("replicas", is_server && service.count() > 1),
         ("restart", service.restart.as_ref().is_some_and(|policy| policy != "no")),
-        (NEVER_RESTARTS, service.restart.as_deref() == Some("no") && role.kind != Kind::Task),
-        ("user", service.user.is_some() && role.uid.is_none()),
+        (NEVER_RESTARTS, service.restart.as_deref() == Some("no") && kind != Kind::Task),
     ];
     ignored
         .extend(keys.into_iter().filter(|(_, is_ignored)| *is_ignored).map(|(key, _)| key.into()));
-    ignored.extend(role.mounts.ignored.iter().cloned());
     ignored.sort();
     ignored
 }

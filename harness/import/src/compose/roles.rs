@@ -116,7 +116,9 @@ fn role(name: &str, service: &Service, project: &Project, out: &Path) -> Result<
         ignored: Vec::new(),
     };
     role.hosts.remove(&role.name);
-    role.ignored = ignored::keys(service, &role);
+    let mut left_out = role.mounts.ignored.clone();
+    left_out.extend((service.user.is_some() && role.uid.is_none()).then(|| "user".to_string()));
+    role.ignored = ignored::keys(service, kind, role.ready.is_some(), left_out);
     let is_usable = |host: &String| {
         let is_name = host.chars().all(|next| next.is_ascii_alphanumeric() || "-_.".contains(next));
         is_name && host != "localhost"
