@@ -30,7 +30,7 @@ pub struct ApplicationRuns {
     pub remedies: BTreeSet<String>,
     /// The places that the inputs change, and that no output names.
     pub unwatched: BTreeSet<String>,
-    /// The downtimes of the runs with a [long fault](has_long_fault), which all other times leave out.
+    /// The downtimes of the runs with a fault of minutes, which all other times leave out.
     pub long_downtime: Spread,
 }
 
