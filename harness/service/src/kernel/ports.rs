@@ -62,6 +62,9 @@ impl<T> Default for Ports<T> {
     }
 }
 
+/// Docker redirects this address, so it keeps no program of a container from the port.
+const DOCKER_RESOLVER: SocketAddrV4 = SocketAddrV4::new(std::net::Ipv4Addr::new(127, 0, 0, 11), 53);
+
 /// Whether a socket that is bound to `own` gets the packets for `to`.
 fn covers(own: SocketAddrV4, dual_stack: bool, to: SocketAddrV4) -> bool {
     let is_wildcard = own.ip().is_unspecified() && (dual_stack || *to.ip() != IPV6_LOOPBACK);
@@ -75,7 +78,8 @@ impl<T> Ports<T> {
         if address.port() == 0 {
             address.set_port(self.free().ok_or(ErrorKind::AddrInUse)?);
         }
-        let hides_another = self.bound.keys().any(|other| covers(address, dual_stack, *other));
+        let mut others = self.bound.keys().filter(|other| **other != DOCKER_RESOLVER);
+        let hides_another = others.any(|other| covers(address, dual_stack, *other));
         if hides_another || self.receiver(address).is_some() {
             return Err(ErrorKind::AddrInUse.into());
         }
@@ -100,10 +104,11 @@ impl<T> Ports<T> {
 
     /// The socket that gets the packets for this address.
     pub(super) fn receiver(&mut self, to: SocketAddrV4) -> Option<&mut Bound<T>> {
+        // A socket for all addresses comes first, and must not hide the resolver.
         let found = self
             .bound
             .iter_mut()
-            .find(|(address, socket)| covers(**address, socket.dual_stack, to));
+            .rfind(|(address, socket)| covers(**address, socket.dual_stack, to));
         found.map(|(_, socket)| socket)
     }
 
