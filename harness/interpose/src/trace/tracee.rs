@@ -1,7 +1,9 @@
 //! A traced thread that has stopped. Any call may fail because the thread has just been killed.
 
 use libc::*;
+use std::cell::RefCell;
 use std::io;
+use std::rc::Rc;
 
 /// The offsets of the registers of x86_64 that hold the arguments of a call.
 const ARGUMENT_REGISTERS: [usize; 6] = [112, 104, 96, 56, 72, 64];
@@ -12,6 +14,25 @@ const GET_SYSCALL_INFO: c_long = 0x420e;
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct Tracee(pub(super) pid_t);
+
+/// Comes between a tracer and the memory of its tracees.
+pub trait MemoryProxy {
+    /// Answers [`Tracee::read_bytes`].
+    fn read(&self, tracee: Tracee, address: u64, bytes: &mut [u8]) -> io::Result<()>;
+
+    /// Answers [`Tracee::write_bytes`].
+    fn write(&self, tracee: Tracee, address: u64, bytes: &[u8]) -> io::Result<()>;
+}
+
+thread_local! {
+    static MEMORY_PROXY: RefCell<Option<Rc<dyn MemoryProxy>>> = const { RefCell::new(None) };
+}
+
+/// Sets the proxy of the calling thread, or removes it.
+#[cfg(all(any(target_arch = "x86_64", target_arch = "aarch64"), target_env = "gnu"))]
+pub fn set_memory_proxy(proxy: Option<Rc<dyn MemoryProxy>>) {
+    MEMORY_PROXY.set(proxy);
+}
 
 /// The kernel's `ptrace_syscall_info`.
 #[repr(C)]
@@ -58,6 +79,12 @@ impl Tracee {
         if result < 0 { Err(io::Error::last_os_error()) } else { Ok(call) }
     }
 
+    /// Whether it has stopped at the start of a call, and not at its end.
+    pub fn is_at_start_of_call(self) -> io::Result<bool> {
+        const ENTRY: u8 = 1;
+        self.call().map(|call| call.kind.to_ne_bytes()[0] == ENTRY)
+    }
+
     fn set_register(self, offset: usize, value: usize) -> io::Result<()> {
         if !super::REWRITES {
             return Err(io::Error::other("calls can be changed in real time only on x86_64"));
@@ -89,12 +116,28 @@ impl Tracee {
     }
 
     pub fn read_bytes(self, address: u64, bytes: &mut [u8]) -> io::Result<()> {
+        MEMORY_PROXY.with_borrow(|proxy| match proxy {
+            Some(proxy) => proxy.read(self, address, bytes),
+            None => self.read_directly(address, bytes),
+        })
+    }
+
+    pub fn write_bytes(self, address: u64, bytes: &[u8]) -> io::Result<()> {
+        MEMORY_PROXY.with_borrow(|proxy| match proxy {
+            Some(proxy) => proxy.write(self, address, bytes),
+            None => self.write_directly(address, bytes),
+        })
+    }
+
+    /// Reads without asking the [`MemoryProxy`].
+    pub fn read_directly(self, address: u64, bytes: &mut [u8]) -> io::Result<()> {
         let [here, there] = vectors(bytes.as_mut_ptr(), address, bytes.len());
         // SAFETY: the kernel writes to `bytes` only, which has this length.
         complete(unsafe { process_vm_readv(self.0, &here, 1, &there, 1, 0) }, bytes.len())
     }
 
-    pub fn write_bytes(self, address: u64, bytes: &[u8]) -> io::Result<()> {
+    /// Writes without asking the [`MemoryProxy`].
+    pub fn write_directly(self, address: u64, bytes: &[u8]) -> io::Result<()> {
         let [here, there] = vectors(bytes.as_ptr().cast_mut(), address, bytes.len());
         // SAFETY: the kernel only reads `bytes`, which has this length.
         complete(unsafe { process_vm_writev(self.0, &here, 1, &there, 1, 0) }, bytes.len())

@@ -12,7 +12,7 @@ pub use super::arch::own::{
     COUNTER_READ, CounterTrap, INSTRUCTION_BYTES, LENDING_PLACE, Place, Registers, WRITTEN_BYTES,
     answer_counter_read, can_step, written_by,
 };
-pub use super::tracee::Tracee;
+pub use super::tracee::{MemoryProxy, Tracee, set_memory_proxy};
 pub use start::{Filter, spawn};
 pub use time::{Loader, lend_monotonic_time, lend_time, lent_time};
 pub use trial::refused_calls;
@@ -29,7 +29,8 @@ use std::io;
 pub enum Stop {
     /// It is about to make a call.
     Entered,
-    /// The call of [`Tracee::finish_call`] has returned.
+    /// The call of [`Tracee::finish_call`] has returned. After [`Tracee::resume_to_any_call`], it may
+    /// also be at the start of one.
     Returned,
     /// It has created a thread or a process.
     Cloned,
@@ -66,6 +67,11 @@ impl Tracee {
     /// Lets it run, with this signal or 0.
     pub fn resume(self, signal: c_int) -> io::Result<()> {
         self.request(PTRACE_CONT, 0, signal as usize)
+    }
+
+    /// The same, but it also stops at the start and the end of each call that its filter allows.
+    pub fn resume_to_any_call(self, signal: c_int) -> io::Result<()> {
+        self.request(PTRACE_SYSCALL, 0, signal as usize)
     }
 
     /// Stops tracing it, which lets it run.

@@ -81,6 +81,21 @@ impl Registers {
         self.0.rcx == self.0.rip
     }
 
+    /// The address of the instruction that makes the call which was entered, and its bytes.
+    pub fn call_instruction(&self) -> (u64, &'static [u8]) {
+        (self.0.rip - SYSCALL_BYTES, &[0x0f, 0x05])
+    }
+
+    pub fn to_words(self) -> [u64; 27] {
+        // SAFETY: the struct consists of so many words.
+        unsafe { std::mem::transmute(self.0) }
+    }
+
+    pub fn from_words(words: [u64; 27]) -> Registers {
+        // SAFETY: any value of each word is valid.
+        Registers(unsafe { std::mem::transmute::<[u64; 27], user_regs_struct>(words) })
+    }
+
     pub(in crate::trace) fn lent(&self) -> u64 {
         self.0.gs_base
     }
@@ -105,5 +120,12 @@ impl Tracee {
     /// Its floating-point and vector registers, in the layout of the instruction `xsave`.
     pub fn vector_registers(self) -> io::Result<Vec<u8>> {
         self.register_set(NT_X86_XSTATE)
+    }
+
+    pub fn set_vector_registers(self, bytes: &[u8]) -> io::Result<()> {
+        let mut buffer = iovec { iov_base: bytes.as_ptr().cast_mut().cast(), iov_len: bytes.len() };
+        // SAFETY: the kernel only reads `bytes`, and writes their number to `buffer`.
+        checked(unsafe { ptrace(PTRACE_SETREGSET, self.id(), NT_X86_XSTATE, &raw mut buffer) })
+            .map(drop)
     }
 }
