@@ -131,6 +131,12 @@ impl Dependencies {
         changed.find(|path| read.contains(path) && !path.is_dir() && !is_own(path)).map(|it| &**it)
     }
 
+    /// A file that the programs both write and read, so that it may carry state from run to run.
+    pub fn file_with_state(&self) -> Option<&Path> {
+        let read = self.files.keys().chain(&self.unsteady).filter(|it| it.access != Access::Looked);
+        read.map(|used| &*used.path).find(|path| self.written.contains(*path))
+    }
+
     /// Adds the files of a run that has just ended. `start` describes a file that was written just
     /// before it began.
     pub fn add_files(&mut self, listing: FileListing, start: &Metadata) {

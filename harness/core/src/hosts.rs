@@ -8,6 +8,7 @@ pub use crate::injection::{
     Exit, HostAt, HostEnd, HostFault, HostPlace, HostPoint, InjectedFault, LeftOut, PointKind,
 };
 use crate::source_lines::{SourceLine, WantedCall};
+use crate::start::{StartRecording, StartScope};
 use crate::stopped::StopOutcome;
 use crate::workload::{Recorded, WorkloadPlan};
 use aftermath_check::Checker;
@@ -136,6 +137,28 @@ pub trait Hosts: Send + Sync {
         vec![Vec::new(); calls.len()]
     }
 
+    /// Makes the run of an application, and records its start. The second result says why that was
+    /// not possible, which does not affect the run.
+    fn record_with_start(
+        &self,
+        plan: &WorkloadPlan,
+        _scope: StartScope,
+    ) -> (Result<Recorded, RunError>, Result<StartRecording, String>) {
+        (self.record(plan), Err(NO_START.to_string()))
+    }
+
+    /// Makes a run that begins as the recorded one did, without computing its start.
+    ///
+    /// # Errors
+    /// If the start differs, or the run fails in any other way. It must then be made whole.
+    fn record_after_start(
+        &self,
+        _plan: &WorkloadPlan,
+        _start: &StartRecording,
+    ) -> Result<Recorded, String> {
+        Err(NO_START.to_string())
+    }
+
     /// Makes a control run. If acknowledged data survives it, returns why no crash of this system
     /// proves anything, with a hint. Many runs ask for the same one, so a backend should keep it.
     fn outliving_state(&self, _control: &LossControl) -> Option<String> {
@@ -233,6 +256,8 @@ impl dyn Hosts {
 }
 
 const WRONG_RESPONSE: &str = "the backend returned the result of another kind of run";
+
+const NO_START: &str = "only an application in virtual time has a start that can be skipped";
 
 const NO_POINTS: &str =
     "this system reports no sends or file operations; spread a fault with `strata` instead";

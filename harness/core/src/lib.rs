@@ -27,6 +27,7 @@ mod registry;
 pub mod seed;
 pub mod servers;
 pub mod source_lines;
+pub mod start;
 pub mod stopped;
 pub mod survival;
 pub mod units;

@@ -8,10 +8,11 @@ use crate::call::{Call, Outcome};
 use crate::file::Kind;
 use crate::thread::Wait;
 use aftermath_interpose::trace::arch::calls::*;
+use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
 /// What may have changed since the tracer last looked at it.
-#[derive(Default)]
+#[derive(Clone, Default, Serialize, Deserialize)]
 pub struct Changes {
     network: bool,
     streams: bool,

@@ -84,6 +84,7 @@ impl World {
             self.processes.insert(child, process);
         }
         self.add_thread(child, if is_thread { call.process } else { child })?;
+        self.add_to_tape(id, child)?;
         if is_thread != (flags & CLONE_FILES != 0) {
             return refuse("`clone` with a descriptor table that is not that of one process");
         }
@@ -112,6 +113,7 @@ impl World {
         }
         self.return_memory(id);
         self.report_program(id);
+        self.add_program_to_tape(id);
         if !self.thread(id).registers.is_64_bit_program() {
             return Err(Failure::Refused("is a 32-bit program, which cannot be traced".into()));
         }
@@ -155,6 +157,7 @@ impl World {
 
     fn remove_thread(&mut self, id: Tracee) {
         self.stalls.transactions.remove(&id);
+        self.remove_from_tape(id);
         if let Some(thread) = self.threads.remove(&id) {
             self.alarms.remove(&(thread.alarm.unwrap_or_default(), id));
             self.process(thread.process).threads.remove(&id);

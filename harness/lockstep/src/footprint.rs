@@ -115,10 +115,12 @@ impl World {
 
     /// Whether a thread has stopped at a call only because files are listed.
     pub fn is_only_listed(&self, id: Tracee) -> bool {
-        self.supervisor.watches_files() && {
-            let call = self.call_of(id);
-            is_listed(call.number) && usually_passes(&call)
-        }
+        self.supervisor.watches_files() && self.stops_only_for_listing(&self.call_of(id))
+    }
+
+    /// The same for a call at which a thread has stopped.
+    pub fn stops_only_for_listing(&self, call: &Call) -> bool {
+        is_listed(call.number) && usually_passes(call)
     }
 }
 
@@ -199,11 +201,16 @@ fn access(call: &Call) -> Access {
 }
 
 /// Whether the filter of an ordinary run lets this call go to the kernel without a stop.
-fn usually_passes(call: &Call) -> bool {
+pub fn usually_passes(call: &Call) -> bool {
     let rule = FILTER.allowed_unless.iter().find(|(number, ..)| *number == call.number);
     match rule {
         Some(&(_, index, BPF_JSET, bits)) => call.int(index as usize) & bits == 0,
         Some(&(_, index, _, value)) => call.int(index as usize) != value,
-        None => FILTER.allowed.contains(&call.number),
+        None => {
+            let has_command = |(number, commands): &(c_long, &[c_long])| {
+                *number == call.number && commands.contains(&call.uint(1).into())
+            };
+            FILTER.allowed.contains(&call.number) || FILTER.allowed_commands.iter().any(has_command)
+        }
     }
 }

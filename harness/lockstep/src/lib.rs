@@ -25,6 +25,7 @@
 //! | `accounts`, `metering`, `charging`, `processor`, `speed` | measuring CPU time; letting it take time |
 //! | `footprint`, `side_effects` | which files the programs use; changes that are no points |
 //! | `inspector`, `inspecting` | asking programs for their stacks |
+//! | `skipping/` | recording the start of the programs, so that later runs need not compute it |
 //! | `watchdog`, `stretch`, `cores` | the parts that live in real time |
 
 #![cfg(all(
@@ -66,6 +67,7 @@ mod reaping;
 mod schedule;
 mod side_effects;
 mod signals;
+mod skipping;
 mod socket;
 mod socket_list;
 mod speed;
@@ -90,6 +92,7 @@ pub use aftermath_interpose::trace::step::refused_calls;
 pub use aftermath_service::network::{Network, Unsent};
 pub use delay::{Delay, StallOrder};
 pub use inspector::{Caller, FIRST_HOOK_FD, Inspector, InspectorOrder};
+pub use skipping::{StartOrder, StartOutcome};
 pub use supervisor::{Answer, Ending, Event, Extent, Host, HostProcess, Reaction, Supervisor};
 pub use tap::Transfer;
 

@@ -71,7 +71,7 @@ fn hash_all(thread: Tracee) -> io::Result<u64> {
     let mut hash = TraceHash::default();
     let mut bytes = vec![0; page_bytes() as usize];
     for pages in maps.lines().filter_map(writable_pages) {
-        for page in used_pages(&pagemap, pages)? {
+        for page in pages_with(&pagemap, pages, |entry| entry & IS_USED != 0)? {
             thread.read_bytes(page * page_bytes(), &mut bytes)?;
             hash.write_u64(page);
             hash.write(&bytes);
@@ -89,13 +89,18 @@ fn writable_pages(line: &str) -> Option<Range<u64>> {
     columns.next()?.contains('w').then_some(start / page_bytes()..end / page_bytes())
 }
 
-fn used_pages(pagemap: &File, pages: Range<u64>) -> io::Result<Vec<u64>> {
+/// The numbers of the pages whose entries in /proc/PID/pagemap pass a test.
+pub fn pages_with(
+    pagemap: &File,
+    pages: Range<u64>,
+    is_wanted: impl Fn(u64) -> bool,
+) -> io::Result<Vec<u64>> {
     let mut used = Vec::new();
     for first in pages.clone().step_by(ENTRIES as usize) {
         let mut entries = vec![[0; 8]; ENTRIES.min(pages.end - first) as usize];
         pagemap.read_exact_at(entries.as_flattened_mut(), first * 8)?;
         for (entry, page) in entries.into_iter().zip(first..) {
-            if u64::from_ne_bytes(entry) & IS_USED != 0 {
+            if is_wanted(u64::from_ne_bytes(entry)) {
                 used.push(page);
             }
         }

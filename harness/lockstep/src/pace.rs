@@ -8,6 +8,7 @@
 //!   second of that would have 400,000 calls. So each message of a storm takes some time.
 
 use crate::call::{MICROSECOND, MILLISECOND};
+use serde::{Deserialize, Serialize};
 
 /// A sleep is short if it lasts less than this.
 pub const SHORT_NS: i64 = 100 * MICROSECOND;
@@ -29,7 +30,7 @@ const STORM_PAUSES: u32 = 800;
 const STORM_GAP_NS: i64 = 5 * MILLISECOND;
 
 /// What is known of the loop that a thread may be in.
-#[derive(Default)]
+#[derive(Clone, Default, Serialize, Deserialize)]
 pub struct Pace {
     short_sleeps: u32,
     /// Whether it has received from the network since it last sent.

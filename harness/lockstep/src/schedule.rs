@@ -2,6 +2,7 @@
 
 use crate::call::{Call, Failure, MICROSECOND, MILLISECOND, Outcome, Result, SECOND};
 use crate::cores;
+use crate::skipping::Skipping;
 use crate::supervisor::Ending;
 use crate::time::Deadline;
 use crate::watchers::lock;
@@ -33,6 +34,9 @@ impl World {
         let mut end = i64::MAX;
         let counter_trap = CounterTrap::install();
         while self.status.is_none() && self.time.now < end {
+            if self.skipping.as_ref().is_some_and(Skipping::has_differed) {
+                break;
+            }
             self.stop_if_due();
             self.obey_inspector()?;
             if self.supervisor.inspector().is_some_and(|inspector| inspector.is_done()) {
@@ -71,7 +75,9 @@ impl World {
         let usage = std::mem::take(&mut self.accounts).into_usage(self.time.now);
         self.end_all_processes()?;
         let notes = self.notes.into_sentences();
-        Ok(Ending { hash, calls: self.calls, refusal: self.refusal, notes, has_succeeded, usage })
+        let start = self.skipping.map(Skipping::into_outcome);
+        let (calls, refusal) = (self.calls, self.refusal);
+        Ok(Ending { hash, calls, refusal, notes, has_succeeded, usage, start })
     }
 
     fn deliver_due(&mut self) -> io::Result<()> {

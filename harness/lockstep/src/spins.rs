@@ -90,19 +90,21 @@ impl World {
         let other_stop = stepper.other_stop;
         id.block_signals(id.blocked_signals()? | blocked & bit(SIGTRAP))?;
         match spin {
-            Some(spin) => self.park(id, spin).map(|()| Stepped::Parked),
+            Some(spin) => {
+                self.take_registers(id)?;
+                self.park(id, spin);
+                Ok(Stepped::Parked)
+            }
             None => Ok(other_stop.map_or(Stepped::Free, Stepped::Stopped)),
         }
     }
 
-    fn park(&mut self, id: Tracee, spin: Spin) -> Result<()> {
-        self.take_registers(id)?;
+    pub fn park(&mut self, id: Tracee, spin: Spin) {
         self.thread(id).spin = Some(spin);
         let call = self.call_of(id);
         self.charge(&call, 0);
         self.set_alarm(id, Some(self.time.now + spin.pause_ns));
         self.notes.add_spin(&call);
-        Ok(())
     }
 }
 
@@ -138,6 +140,7 @@ impl Stepper<'_> {
             }
         }
         let further = self.world.schedule.below(round.len() as u64) as usize;
+        self.world.record_draw(self.id);
         if self.place != start || !self.repeat(&round, further)? {
             return Ok(None);
         }

@@ -13,7 +13,7 @@ const RED_ZONE: u64 = 128;
 
 /// Whether a call can end other threads. Then they must be waited for too: the kernel reports the
 /// first thread of a process only after the others.
-fn may_end_threads(number: c_long) -> bool {
+pub fn may_end_threads(number: c_long) -> bool {
     matches!(number, SYS_execve | SYS_execveat | SYS_exit | SYS_exit_group) || sends_signal(number)
 }
 
@@ -61,43 +61,64 @@ impl World {
 
     /// Returns whether the thread has entered a call. If not, something else has ended its turn.
     pub fn run_to_call(&mut self, id: Tracee) -> Result<bool> {
-        let mut may_end_others = may_end_threads(self.thread(id).registers.number());
         let mut signal = 0;
+        loop {
+            match self.advance_on_tape(id, signal)? {
+                Some(Stop::Entered) => return Ok(true),
+                Some(Stop::Loaded) => return self.replace_program(id).map(|()| false),
+                Some(Stop::Cloned) => return self.adopt_child(id).map(|()| false),
+                Some(Stop::Signal(SIGSEGV)) if self.read_counter(id)? => return Ok(false),
+                Some(Stop::Signal(taken)) => {
+                    self.take_signal(id, taken)?;
+                    signal = taken;
+                }
+                _ => return Ok(false),
+            }
+        }
+    }
+
+    /// Runs a thread, with this signal or 0, to the next stop that every run of the seed has.
+    /// Returns `None` if it has been parked in a loop.
+    pub fn advance(&mut self, id: Tracee, mut signal: c_int) -> Result<Option<Stop>> {
+        let may_end_others = signal != 0 || may_end_threads(self.thread(id).registers.number());
         let mut stepped = match self.thread(id).spin {
             Some(_) => self.step_unmetered(id, World::continue_spin)?,
             None => Stepped::Free,
         };
         loop {
             let stop = match std::mem::replace(&mut stepped, Stepped::Free) {
-                Stepped::Parked => return Ok(false),
+                Stepped::Parked => return Ok(None),
                 Stepped::Stopped(stop) => stop,
                 Stepped::Free => {
                     self.watchdog.before_free_run();
-                    id.resume(std::mem::take(&mut signal))?;
+                    if self.is_recorded(id) {
+                        id.resume_to_any_call(std::mem::take(&mut signal))?;
+                    } else {
+                        id.resume(std::mem::take(&mut signal))?;
+                    }
                     self.next_stop(id, may_end_others)?
                 }
             };
-            if stop == Stop::Loaded {
-                return self.replace_program(id).map(|()| false);
+            match stop {
+                Stop::Loaded => return Ok(Some(stop)),
+                Stop::Returned => {
+                    self.record_edge_of_call(id);
+                    continue;
+                }
+                _ => {}
             }
             let registers = self.take_registers(id)?;
             self.thread(id).is_at_entry = stop == Stop::Entered;
             match stop {
                 Stop::Entered if registers.is_64_bit_call() => {
                     if !self.postpone_if_interrupted(id)? && !self.restore_fault_handler(id)? {
-                        return Ok(true);
+                        return Ok(Some(stop));
                     }
                 }
                 Stop::Signal(SIGSTOP) if self.thread(id).interruption.is_some() => {
                     stepped = self.step_unmetered(id, World::look_for_spin)?;
                 }
-                Stop::Cloned => return self.adopt_child(id).map(|()| false),
-                Stop::Signal(SIGSEGV) if self.read_counter(id)? => return Ok(false),
-                Stop::Signal(taken) => {
-                    self.take_signal(id, taken)?;
-                    signal = taken;
-                    may_end_others = true;
-                }
+                Stop::Cloned | Stop::Signal(_) => return Ok(Some(stop)),
                 _ => return refuse("a 32-bit system call"),
             }
         }
@@ -123,7 +144,11 @@ impl World {
 
     /// Stores the registers of a thread that has run, and counts its readings of the clock.
     pub fn take_registers(&mut self, id: Tracee) -> Result<Registers> {
-        let registers = id.registers()?;
+        self.store_registers(id, id.registers()?)
+    }
+
+    /// The same for registers that are known.
+    pub fn store_registers(&mut self, id: Tracee, registers: Registers) -> Result<Registers> {
         let thread = self.thread(id);
         let Some(read) = step::lent_time(&thread.registers, &registers) else {
             return refuse(step::LENDING_PLACE);
@@ -178,6 +203,7 @@ impl World {
 
     /// Has the kernel make a call that does not block, and returns its result or negated error.
     pub fn run_in_kernel(&mut self, call: &Call) -> Result<i64> {
+        self.before_kernel_call(call)?;
         let id = call.thread;
         let entry = self.thread(id).registers;
         let own = self.call_of(id);
@@ -198,7 +224,9 @@ impl World {
         }
         id.finish_call()?;
         self.expect(call, Stop::Returned)?;
-        Ok(id.registers()?.result())
+        let result = id.registers()?.result();
+        self.after_kernel_call(call, result);
+        Ok(result)
     }
 
     /// Works like [`World::run_in_kernel`], with the argument at `index` pointing to a copy of

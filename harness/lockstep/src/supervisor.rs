@@ -2,6 +2,7 @@
 
 use crate::delay::{Delay, StallOrder};
 use crate::inspector::Inspector;
+use crate::skipping::{StartOrder, StartOutcome};
 use crate::tap::Transfer;
 use aftermath_core::computing::Usage;
 use aftermath_core::dependencies::MachineChange;
@@ -104,6 +105,9 @@ pub trait Supervisor {
     /// The time at which the run is to stop for good, once that is known.
     fn stop_ns(&self) -> Option<i64>;
 
+    /// Whether the start of the programs is to be recorded or replayed. It is asked once.
+    fn start_order(&mut self) -> Option<StartOrder>;
+
     /// How much later than usual the clocks start.
     fn start_offset_ns(&self) -> i64;
 
@@ -126,6 +130,8 @@ pub enum Answer {
     Number(u64),
     /// The caller belongs to this host from now on, with all that it starts.
     Enter(usize),
+    /// The programs have started. The call takes no virtual time, and ends no turn.
+    EndStart,
     /// The caller's host gets this clock.
     SetClock(Clock),
     /// The caller waits until the run has an [`Ending::refusal`].
@@ -208,4 +214,6 @@ pub struct Ending {
     pub has_succeeded: bool,
     /// Its samples have the times of the simulator, and the numbers of hosts.
     pub usage: Usage,
+    /// Set if there was a [`StartOrder`]. If a replay has failed, the rest means nothing.
+    pub start: Option<StartOutcome>,
 }

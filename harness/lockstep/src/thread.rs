@@ -7,6 +7,7 @@ use crate::supervisor::Syncing;
 use crate::time::Deadline;
 use crate::watchers::lock;
 use aftermath_interpose::trace::step::{Registers, Stop, Tracee};
+use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
 use std::task::{Wake, Waker};
@@ -51,7 +52,7 @@ pub struct Thread {
 }
 
 /// A loop in which a thread waits for another without a system call.
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, Serialize, Deserialize)]
 pub struct Spin {
     /// The length of one round.
     pub instructions: usize,

@@ -7,6 +7,7 @@ use crate::changes::Changes;
 use crate::file::{Inode, PassedSocket};
 use crate::notes::Notes;
 use crate::procfs;
+use crate::skipping::Skipping;
 use crate::stalls::Stalls;
 use crate::stream::Streams;
 use crate::supervisor::{Host, Supervisor};
@@ -73,6 +74,7 @@ pub struct World {
     pub calls: u64,
     pub refusal: Option<String>,
     pub notes: Notes,
+    pub skipping: Option<Skipping>,
     serial: u64,
 }
 
@@ -81,7 +83,7 @@ impl World {
         command: &mut Command,
         hosts: Vec<Host>,
         seed: u64,
-        supervisor: Box<dyn Supervisor>,
+        mut supervisor: Box<dyn Supervisor>,
         metering: Metering,
     ) -> io::Result<World> {
         let seed = Seed(seed);
@@ -91,6 +93,7 @@ impl World {
             time: Time { now, clocks: vec![Clock::default(); hosts.len()] },
             activity: Activity::new(hosts.len()),
             hosts,
+            skipping: supervisor.start_order().map(Skipping::begin),
             supervisor,
             threads: BTreeMap::new(),
             processes: BTreeMap::new(),

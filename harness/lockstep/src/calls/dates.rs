@@ -7,6 +7,7 @@ use crate::call::{
     Call, MICROSECOND, MILLISECOND, NANOSECOND, Outcome, Result, SECOND, time_words,
 };
 use crate::file::Inode;
+use crate::skipping::StatBuffer;
 use crate::time::{START_NS, real_date};
 use crate::world::World;
 use aftermath_interpose::trace::arch::calls::*;
@@ -50,11 +51,14 @@ impl World {
         }
         let mut words: [i64; layouts::stat::SIZE / WORD] = call.thread.read(statbuf)?;
         let inode = (words[DEV] as u64, words[INO] as u64);
-        let date = self.shown_date(inode, words[MODE] as mode_t, date_at(&words, MTIME));
+        let mode = words[MODE] as mode_t;
+        let changed_ns = date_at(&words, CTIME);
+        let date = self.shown_date(inode, mode, date_at(&words, MTIME));
         for field in [ATIME, MTIME, CTIME] {
             set_date_at(&mut words, field, date);
         }
         call.write_words(statbuf, &words)?;
+        self.show_inode(call, StatBuffer::Stat(statbuf), (inode, mode, changed_ns))?;
         self.show_owner(call, statbuf + layouts::stat::OWNER as u64)?;
         Ok(Outcome::Unscheduled(0))
     }
@@ -89,12 +93,14 @@ impl World {
         let device = words[DEV_MAJOR_AND_MINOR];
         let inode = (makedev(device as u32, (device >> 32) as u32), words[INO] as u64);
         let mode = (words[GID_AND_MODE] >> 32) as mode_t;
+        let changed_ns = date_at(&words, CTIME);
         let date = self.shown_date(inode, mode, date_at(&words, MTIME));
         for field in [ATIME, CTIME, MTIME] {
             set_date_at(&mut words, field, date);
         }
         set_date_at(&mut words, BTIME, START_DATE);
         call.write_words(statxbuf, &words)?;
+        self.show_inode(call, StatBuffer::Statx(statxbuf), (inode, mode, changed_ns))?;
         self.show_owner(call, statxbuf + OWNER_BYTE)?;
         Ok(Outcome::Unscheduled(0))
     }

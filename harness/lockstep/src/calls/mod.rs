@@ -58,6 +58,8 @@ mod unix;
 mod users;
 mod waits;
 
+pub use descriptors::copy_fd;
+
 use crate::call::{Call, Failure, OnSignal, Outcome, Result, refuse};
 use crate::stops::sends_signal;
 use crate::supervisor::Answer;
@@ -196,6 +198,10 @@ impl World {
                 process.host = Some(host);
                 process.origin = Origin::Agent;
                 process.runs_agent_code = true;
+            }
+            Answer::EndStart => {
+                self.end_start();
+                return Ok(Outcome::Unscheduled(0));
             }
             Answer::Stall(order) => return Ok(Outcome::Done(self.obey(order) as i64)),
             Answer::NextProcess { host, after } => {

@@ -64,10 +64,13 @@ use aftermath_core::cluster::{ClusterSpec, Control};
 use aftermath_core::hosts::{Capabilities, Hosts, Request, Response, RunError};
 use aftermath_core::image::UsedImage;
 use aftermath_core::source_lines::{SourceLine, WantedCall};
+use aftermath_core::start::{StartCost, StartRecording, StartScope};
 use aftermath_core::stopped::StopOutcome;
 use aftermath_core::workload::{Recorded, WorkloadPlan};
 use machine::MissingFiles;
 use reference_cache::ReferenceCache;
+use sandbox::start::{self, StartRequest};
+use std::fs::File;
 use std::sync::{Arc, Mutex, OnceLock, Weak};
 
 /// The backend for one cluster.
@@ -107,6 +110,21 @@ impl Cluster {
             .as_ref()
             .map_err(Clone::clone)
     }
+
+    fn run_with_start(
+        &self,
+        plan: &WorkloadPlan,
+        request: StartRequest,
+        file: &File,
+    ) -> Result<(Recorded, Result<StartCost, String>), String> {
+        self.check(&Request::Workload(plan.clone())).map_err(|why| why.to_string())?;
+        let spec = self.unpacked().map_err(|why| why.to_string())?;
+        let of_run = spec.for_plan(plan.application.as_ref());
+        let made = sandbox::run_with_start(&of_run, plan, (request, file));
+        let (mut recorded, cost) = made.map_err(|why| why.to_string())?;
+        reference::check_blame(spec, plan, &mut recorded);
+        Ok((recorded, cost))
+    }
 }
 
 fn workload(request: &Request) -> Result<&WorkloadPlan, RunError> {
@@ -133,6 +151,32 @@ impl Hosts for Cluster {
         let mut recorded = sandbox::run(&of_run, plan)?;
         reference::check_blame(spec, plan, &mut recorded);
         Ok(Response::Workload(recorded))
+    }
+
+    fn record_with_start(
+        &self,
+        plan: &WorkloadPlan,
+        scope: StartScope,
+    ) -> (Result<Recorded, RunError>, Result<StartRecording, String>) {
+        let made = start::new_file().map_err(|error| error.to_string()).and_then(|file| {
+            let request = StartRequest { is_replay: false, scope };
+            let (recorded, cost) = self.run_with_start(plan, request, &file)?;
+            Ok((recorded, cost.map(|cost| StartRecording { file, scope, cost })))
+        });
+        match made {
+            Ok((recorded, recording)) => (Ok(recorded), recording),
+            Err(why) => (self.record(plan), Err(why)),
+        }
+    }
+
+    fn record_after_start(
+        &self,
+        plan: &WorkloadPlan,
+        start: &StartRecording,
+    ) -> Result<Recorded, String> {
+        let request = StartRequest { is_replay: true, scope: start.scope };
+        let (recorded, cost) = self.run_with_start(plan, request, &start.file)?;
+        cost.map(|_| recorded)
     }
 
     fn record_reference(&self, plan: &WorkloadPlan) -> Result<Arc<Recorded>, RunError> {

@@ -157,7 +157,12 @@ fn control(spec: &ClusterSpec, plan: WorkloadPlan, purpose: Purpose) -> io::Resu
     let mut recorded = collect(run, &delays);
     recorded.impossible = error.map(|error| run.without_folder(&error.to_string()));
     run.tokens.mask_result(&mut recorded)?;
-    exchange::write_response(Response { recorded, busy, controls: run.controls.lock().clone() })
+    exchange::write_response(Response {
+        recorded,
+        busy,
+        controls: run.controls.lock().clone(),
+        start: None,
+    })
 }
 
 /// Ends a deterministic run as soon as a process does something that is not simulated.

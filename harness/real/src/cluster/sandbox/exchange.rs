@@ -2,6 +2,7 @@
 //! the run, which is the controller's working directory.
 
 use aftermath_core::cluster::{ClusterSpec, Control};
+use aftermath_core::start::StartCost;
 use aftermath_core::workload::{Recorded, WorkloadPlan};
 use serde::{Deserialize, Serialize};
 use std::io::{BufWriter, Write};
@@ -43,6 +44,8 @@ pub struct Response {
     pub controls: Vec<Control>,
     /// The time from the start of the nodes until the end of the run.
     pub busy: Duration,
+    /// Set if the run was to record or replay its start: the cost of that, or why it could not.
+    pub start: Option<Result<StartCost, String>>,
 }
 
 pub fn write_request(folder: &Path, request: &Request) -> io::Result<()> {

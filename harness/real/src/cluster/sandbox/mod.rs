@@ -13,6 +13,7 @@
 //! | `prepared` | the cache of the data folders with which servers start |
 //! | `images` | the images of a run, and the volumes that they share |
 //! | `snapshot/` | the cache of the disks of nodes after their first start |
+//! | `start` | the recording of the start of the programs, which later runs replay |
 //! | `trust` | makes its programs trust the stand-ins |
 //! | `bundles` | finds the files in which those programs have their authorities |
 //! | `stop` | a run that stops at an instant, and stays for inspection |
@@ -29,6 +30,7 @@ pub mod mounts;
 pub mod origin;
 pub mod prepared;
 pub mod snapshot;
+pub mod start;
 pub mod stop;
 pub mod trust;
 
@@ -41,12 +43,15 @@ use aftermath_core::cluster::{Blindness, ClusterSpec, Control};
 use aftermath_core::dependencies::of_command;
 use aftermath_core::hosts::RunError;
 use aftermath_core::oversight;
+use aftermath_core::start::StartCost;
 use aftermath_core::workload::{Recorded, WorkloadPlan};
 use exchange::{Purpose, Request, Response};
 use nix::sched::CloneFlags;
 use nix::sys::resource::{Resource, getrlimit, setrlimit};
 use nix::sys::signal::Signal;
 use prepared::Entry;
+use start::StartRequest;
+use std::fs::File;
 use std::io;
 use std::os::fd::RawFd;
 use std::path::Path;
@@ -97,6 +102,28 @@ pub fn run(spec: &ClusterSpec, plan: &WorkloadPlan) -> Result<Recorded> {
     Ok(Recorded { harness_ns: begun.elapsed().saturating_sub(busy).as_nanos() as u64, ..recorded })
 }
 
+/// Makes one deterministic run that records or replays the start of its programs. Also returns the
+/// cost of that start, or why it could not be recorded or replayed.
+pub fn run_with_start(
+    spec: &ClusterSpec,
+    plan: &WorkloadPlan,
+    (request, file): (StartRequest, &File),
+) -> Result<(Recorded, Result<StartCost, String>)> {
+    let run = Request::Run(Box::new(spec.clone()), Box::new(plan.clone()), Purpose::Workload);
+    let guard = Guard::start(&std::env::temp_dir()).map_err(cannot_start)?;
+    start::request(guard.folder(), request, file).map_err(cannot_start)?;
+    let guard = launch_in(guard, &run)?;
+    let Response { recorded, start, .. } = read_response(&guard)?;
+    let start = start.unwrap_or_else(|| Err("the run cannot open the recording".to_string()));
+    // A replay that has failed has listed nothing, and a whole run takes its place.
+    if start.is_ok() || !request.is_replay {
+        oversight::count_ended_run();
+        dependencies::add_files(guard.folder());
+        dependencies::add_settings(spec, true);
+    }
+    Ok((recorded, start))
+}
+
 /// Starts the cluster, and runs the controls on it.
 pub fn self_test(spec: &ClusterSpec, plan: &WorkloadPlan) -> Result<Vec<Control>, RunError> {
     let Response { recorded, controls, .. } = respond(spec, plan, Purpose::SelfTest)?;
@@ -119,6 +146,10 @@ pub(super) fn respond(
     let guard = launch(&Request::Run(Box::new(spec.clone()), Box::new(plan.clone()), purpose))?;
     oversight::count_ended_run();
     dependencies::add_files(guard.folder());
+    read_response(&guard)
+}
+
+fn read_response(guard: &Guard) -> Result<Response> {
     let response = exchange::read_response(guard.folder());
     response.map_err(|error| Error::Harness(format!("cannot read the result of the run: {error}")))
 }
@@ -153,7 +184,10 @@ fn cannot_start(error: io::Error) -> Error {
 
 /// Creates the folder of a run, with its request and its prepared data.
 fn prepare_folder(request: &Request) -> Result<Guard> {
-    let guard = Guard::start(&std::env::temp_dir()).map_err(cannot_start)?;
+    fill_folder(Guard::start(&std::env::temp_dir()).map_err(cannot_start)?, request)
+}
+
+fn fill_folder(guard: Guard, request: &Request) -> Result<Guard> {
     exchange::write_request(guard.folder(), request).map_err(cannot_start)?;
     if let Request::Run(spec, plan, purpose) = request {
         let makes_snapshot = matches!(purpose, Purpose::Snapshot { .. });
@@ -205,10 +239,14 @@ fn start(guard: &mut Guard) -> Result<Process> {
 
 /// Runs a sandbox to its end, and returns the guard of its folder.
 fn launch(request: &Request) -> Result<Guard> {
+    launch_in(Guard::start(&std::env::temp_dir()).map_err(cannot_start)?, request)
+}
+
+fn launch_in(guard: Guard, request: &Request) -> Result<Guard> {
     if oversight::are_runs_abandoned() {
         return Err(Error::Harness("the run was interrupted".to_string()));
     }
-    let mut guard = prepare_folder(request)?;
+    let mut guard = fill_folder(guard, request)?;
     let ending = start(&mut guard)?.wait_unless(oversight::are_runs_abandoned);
     // Even a run that has ended well may have lost rows to it.
     if is_disk_full() {
@@ -291,6 +329,7 @@ fn result_of_maker(guard: &Guard) -> io::Result<Recorded> {
 /// Creates the namespaces, and starts the controller as their first process.
 pub fn main() -> io::Result<()> {
     close_inherited()?;
+    let _recording = start::open_for_child();
     // Each host costs the controller some files, and servers want many.
     let (_, most_files) = getrlimit(Resource::RLIMIT_NOFILE)?;
     setrlimit(Resource::RLIMIT_NOFILE, most_files.min(OPEN_FILES), most_files)?;

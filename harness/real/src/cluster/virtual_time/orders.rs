@@ -74,6 +74,9 @@ pub enum Order {
     ReceiverOfDelayed(usize),
     /// Answers with the node's own port at the step of this fault, or with 0 if that has no socket.
     PortOfStep(usize),
+    /// The programs of an application have started, and nothing has read their files yet. This order
+    /// takes no virtual time.
+    EndStart,
 }
 
 /// Whether the simulator looks at the points of every run with this plan, and so must be told when

@@ -14,7 +14,7 @@ use crate::cluster::host::syncs::Syncs;
 use crate::cluster::host::topology::Topology;
 use crate::cluster::sandbox::exchange::{self, Response};
 use crate::cluster::sandbox::stop::{self, ListedProcess};
-use crate::cluster::sandbox::{layout, snapshot};
+use crate::cluster::sandbox::{layout, snapshot, start};
 use aftermath_core::cluster::ClusterSpec;
 use aftermath_core::dependencies::MachineChange;
 use aftermath_core::faults::LinkEffect;
@@ -23,7 +23,7 @@ use aftermath_core::workload::WorkloadPlan;
 use aftermath_interpose::trace::{Begun, Cut, SyncCall};
 use aftermath_lockstep::{
     Answer, Delay, Ending, Event, Host, HostProcess, Inspector, Network, Reaction, StallOrder,
-    Supervisor,
+    StartOrder, Supervisor,
 };
 use std::cell::RefCell;
 use std::io::{self, ErrorKind};
@@ -62,7 +62,10 @@ pub fn run(
     let watch = Rc::new(RefCell::new(Watch::new(spec, plan, &hosts, footprint.is_some())));
     let inspection = Inspection::requested(&hosts, nodes.len());
     let is_inspected = inspection.is_some();
+    let start_order = start_order(spec, &hosts);
+    let is_replay = start_order.as_ref().is_some_and(|order| order.is_replay);
     let faults = Faults {
+        start_order,
         inspection,
         footprint: footprint.clone(),
         watch: Rc::clone(&watch),
@@ -83,13 +86,16 @@ pub fn run(
     if is_inspected {
         return ending.map(drop);
     }
-    let Ending { hash, calls, refusal, notes, has_succeeded, usage } = ending.unwrap_or_else(|error| {
+    let Ending { hash, calls, refusal, notes, has_succeeded, usage, start } = ending.unwrap_or_else(|error| {
         let why = format!(
             "aftermath cannot trace its own children ({error}); `aftermath list machine` says what \
              this machine lacks"
         );
         Ending { refusal: Some(why), ..Ending::default() }
     });
+    if is_replay && !start.as_ref().is_some_and(Result::is_ok) {
+        return exchange::write_response(Response { start, ..Response::default() });
+    }
     let mut response = match refusal {
         _ if has_succeeded => exchange::read_response(Path::new("."))?,
         Some(_) => Response::default(),
@@ -101,6 +107,7 @@ pub fn run(
         None => response.recorded.hash = Some(hash),
     }
     footprint.map_or(Ok(()), |footprint| footprint.borrow().write())?;
+    response.start = start;
     response.recorded.calls = calls;
     response.recorded.notes.extend(notes);
     response.recorded.usage = usage::since_load(usage, watch.borrow().origin_ns());
@@ -108,7 +115,14 @@ pub fn run(
     exchange::write_response(response)
 }
 
+fn start_order(spec: &ClusterSpec, hosts: &[Host]) -> Option<StartOrder> {
+    let start::RequestedStart { file, is_replay, nodes, files_since_ns } = start::requested(spec)?;
+    let hosts = (0..hosts.len()).filter(|host| nodes.contains(&hosts[*host].name)).collect();
+    Some(StartOrder { file, is_replay, hosts, files_since_ns })
+}
+
 struct Faults {
+    start_order: Option<StartOrder>,
     inspection: Option<Inspection>,
     start_offset_ns: i64,
     footprint: Option<Rc<RefCell<Footprint>>>,
@@ -200,6 +214,7 @@ impl Supervisor for Faults {
                 let receiver = self.delays.receiver(fault);
                 return Ok(Answer::Number(receiver.map_or(0, |host| host as u64 + 1)));
             }
+            Order::EndStart => return Ok(Answer::EndStart),
             Order::AwaitRefusal => return Ok(Answer::AwaitRefusal),
             Order::StartLoad(elapsed_ns) => {
                 let origin_ns = now_ns - elapsed_ns as i64;
@@ -239,6 +254,10 @@ impl Supervisor for Faults {
             }
         }
         Ok(Answer::Number(0))
+    }
+
+    fn start_order(&mut self) -> Option<StartOrder> {
+        self.start_order.take()
     }
 
     fn start_offset_ns(&self) -> i64 {

@@ -48,6 +48,7 @@ mod warm_up;
 
 use super::{actions, schedule};
 use crate::cluster::run::Run;
+use crate::cluster::virtual_time::orders::Order;
 use crate::error::Result;
 use inputs::Sender;
 use progress::Progress;
@@ -60,6 +61,9 @@ pub fn prepare(run: &'static Run) -> Result<&'static Progress> {
     let progress: &Progress = Box::leak(Box::new(Progress::new(run)));
     run.send_rival.get_or_init(|| Box::new(move |fault| overlap::start(progress, fault)));
     warm_up::warm_up(progress)?;
+    if run.spec.deterministic {
+        Order::EndStart.give();
+    }
     stores::list_before_load(progress)?;
     outputs::read_initial_rows(progress)?;
     Ok(progress)
