@@ -5,6 +5,7 @@
 The kinds of programs take turns, two seeds each. An even seed gives a correct program. An odd seed
 gives one that differs from a correct one in a single choice, and is buggy. The verdict of each
 fault is compared by itself, so one fault that finds a bug cannot cover for another that misses it.
+The runs of a quarter of the programs skip the start, and a whole run must confirm each of them.
 
 The check fails on any wrong verdict, and if over a tenth of the programs are inconclusive.
 """
@@ -38,12 +39,16 @@ VERDICTS = {0: "held", 1: "broken", 3: "inconclusive"}
 # A program's result is the first of these that one of its faults has.
 RESULTS = ["error", "false alarm", "false pass", "not tried", "inconclusive", "right"]
 
+SKIPPING = ("--skip-start", "always", "--audit", "100%")
+# What a sweep says if skipping has failed.
+FAILED_SKIPPING = ("could not skip the start", "differed from the whole run")
 
-def sweep(aftermath: str, case: Case) -> int:
+
+def sweep(aftermath: str, case: Case, options: tuple[str, ...] = ()) -> int:
     """Returns the exit code. The output goes into the program's folder."""
     folder = case.scenario.parent
     shutil.rmtree(folder / "aftermath-out", ignore_errors=True)
-    command = [aftermath, "sweep", case.scenario.name, "--faults", ",".join(case.bugs)]
+    command = [aftermath, "sweep", case.scenario.name, "--faults", ",".join(case.bugs), *options]
     with (folder / "output.txt").open("w") as output:
         ran = subprocess.run(
             [*command, *case.options], cwd=folder, stdout=output, stderr=output, check=False
@@ -74,10 +79,11 @@ def compare(statuses: set[str], is_buggy: bool) -> str:
     return "inconclusive"
 
 
-def judge(aftermath: str, case: Case) -> dict[str, str]:
+def judge(aftermath: str, case: Case, options: tuple[str, ...] = ()) -> dict[str, str]:
     """Sweeps a program. Returns the results of its faults, and that of the sweep as a whole."""
-    verdict = VERDICTS.get(sweep(aftermath, case))
-    if verdict is None:
+    verdict = VERDICTS.get(sweep(aftermath, case, options))
+    output = case.scenario.with_name("output.txt").read_text()
+    if verdict is None or any(text in output for text in FAILED_SKIPPING):
         return {"exit code": "error"}
     statuses = statuses_by_fault(case.scenario.with_name("aftermath-out") / "records.jsonl")
     results = {fault: compare(statuses[fault], bool(rule)) for fault, rule in case.bugs.items()}
@@ -102,7 +108,8 @@ def main(aftermath: str, out: str, seeds: str, *kinds: str) -> int:
     for seed in range(first, end):
         kind = kinds[seed // 2 % len(kinds)]
         case = KINDS[kind](random.Random(seed), seed % 2 == 1, Path(out) / f"{kind}-{seed}")
-        results[report(f"seed {seed}, {kind}", case, judge(aftermath, case))] += 1
+        options = SKIPPING if seed // 2 % 4 == 3 else ()
+        results[report(f"seed {seed}, {kind}", case, judge(aftermath, case, options))] += 1
     counts = ", ".join(f"{count} {result}" for result, count in results.most_common())
     print(f"{end - first} generated programs: {counts}")
     has_wrong = bool(results.keys() - {"right", "inconclusive"})

@@ -24,6 +24,7 @@
 //! | `machine` | the errors on a machine that cannot sweep |
 //! | `merging` | equal faults at reads, which share one run |
 //! | `resuming` | sweeps that are cut short, and go on unless the program has changed |
+//! | `skipping` | runs that skip the start of the programs |
 //! | `known_findings` | the baseline of a sweep |
 //! | `source_lines` | the lines of code in a finding, for each runtime |
 //! | `saved_runs` | real runs that are saved, and judged again without processes |
@@ -53,6 +54,7 @@ mod resuming;
 #[cfg(feature = "saved-runs")]
 mod saved_runs;
 mod schedulers;
+mod skipping;
 mod source_lines;
 mod template;
 mod third_parties;

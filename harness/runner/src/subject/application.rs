@@ -1,6 +1,6 @@
 //! Makes a run of an application together with the reference runs that it is judged by.
 
-use super::kind::RecordedKind;
+use super::kind::{RecordedKind, RunMaker};
 use aftermath_application::plan::{ReferenceVariation, application_run, reference};
 use aftermath_application::{ApplicationRun, ExpectedOutputs, discover, record, touched_seeds};
 use aftermath_core::application::cells::{CALL_NUMBER, FILE};
@@ -23,6 +23,8 @@ pub struct ApplicationKind<'a> {
     case: &'a ServiceCase,
     spec: &'a ClusterSpec,
     application: &'a Application,
+    /// Makes the runs that are no reference runs, in place of the backend.
+    pub run_maker: Option<&'a RunMaker<'a>>,
 }
 
 impl RecordedKind for ApplicationKind<'_> {
@@ -61,7 +63,8 @@ impl<'a> ApplicationKind<'a> {
     /// `None` if the case is no application.
     pub fn of(scenario: &'a Scenario, case: &'a ServiceCase) -> Option<ApplicationKind<'a>> {
         let spec = case.config.cluster()?;
-        Some(ApplicationKind { scenario, case, spec, application: spec.application.as_ref()? })
+        let application = spec.application.as_ref()?;
+        Some(ApplicationKind { scenario, case, spec, application, run_maker: None })
     }
 
     /// Whether a run may skip the long wait for rows that a resent input has changed. Only the judge
@@ -90,7 +93,10 @@ impl<'a> ApplicationKind<'a> {
             Ok(expectation) => {
                 expectation.inform(&mut informed);
                 informed.application.get_or_insert_default().may_end_early = may_end_early;
-                case.config.service.hosts.record(&informed)
+                match self.run_maker {
+                    Some(make) => make(&informed),
+                    None => case.config.service.hosts.record(&informed),
+                }
             }
             Err(why) => Ok(Recorded { impossible: Some(why.clone()), ..Recorded::default() }),
         };

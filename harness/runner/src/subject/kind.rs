@@ -6,6 +6,10 @@ use aftermath_core::workload::{Recorded, WorkloadPlan};
 use aftermath_judge::record::RunId;
 use aftermath_record::record::Record;
 
+/// Takes the place of [`Hosts::record`](aftermath_core::hosts::Hosts::record).
+#[cfg(feature = "applications")]
+pub type RunMaker<'a> = dyn Fn(&WorkloadPlan) -> Result<Recorded, RunError> + Sync + 'a;
+
 /// The part of a [`RecordedSubject`](super::recorded::RecordedSubject) that depends on its kind.
 pub trait RecordedKind {
     fn plan(&self, seed: Seed, stratum: u32) -> WorkloadPlan;

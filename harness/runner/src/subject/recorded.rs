@@ -5,6 +5,8 @@
 use super::application::ApplicationKind;
 use super::cause;
 use super::kind::RecordedKind;
+#[cfg(feature = "applications")]
+use super::kind::RunMaker;
 use super::masking::{mask_code, mask_record};
 use super::preflight::{located, require_faults};
 use super::workload::WorkloadKind;
@@ -126,6 +128,16 @@ impl<'a> RecordedSubject<'a> {
     #[must_use]
     pub fn observing_points(self) -> RecordedSubject<'a> {
         RecordedSubject { observes_points: true, ..self }
+    }
+
+    /// The same case, whose runs `make` makes if it is an application. Reference runs stay as they are.
+    #[cfg(feature = "applications")]
+    #[must_use]
+    pub(crate) fn made_by(mut self, make: &'a RunMaker<'a>) -> RecordedSubject<'a> {
+        if let AnyKind::Application(kind) = &mut self.kind {
+            kind.run_maker = Some(make);
+        }
+        self
     }
 
     /// The same case for one run of an aimed search, which may start as the run of another seed did.

@@ -38,7 +38,7 @@ pub use schema::SchemaArgs;
 pub use search::SearchArgs;
 pub use shared::{Aim, AxesArgs, Demand, Format, OneRun, Selection};
 pub use shrink::ShrinkArgs;
-pub use sweep::SweepArgs;
+pub use sweep::{SweepArgs, When};
 
 use clap::{Parser, Subcommand};
 

@@ -89,7 +89,10 @@ pub struct SweepArgs {
     /// Accept the findings of this sweep, and write them to the baseline
     #[arg(long, requires = "baseline", conflicts_with = "fail_fast")]
     pub bless: bool,
-    /// Share of a strategy's runs that are rerun from start to end to confirm their verdict
+    /// When the runs of an application skip the computing in the start of its programs
+    #[arg(long, value_enum, value_name = "WHEN", default_value_t = When::Auto)]
+    pub skip_start: When,
+    /// Share of the runs that took a shortcut and are rerun from start to end to confirm their verdict
     #[arg(long, value_name = "SHARE", default_value = "1%", value_parser = parse_percent)]
     pub audit: u32,
     /// Parallel runs; default: the number of cores
@@ -147,3 +150,11 @@ Examples:
 Exit codes: 0 no guarantee broken, 1 a guarantee broken, 2 wrong usage or invalid scenario,
 3 inconclusive, 4 nothing ran, 130 interrupted (finished runs are written), 101 a bug in
 aftermath: a run that ended early gets another verdict when it is run from start to end.";
+
+#[derive(Clone, Copy, Debug, clap::ValueEnum)]
+pub enum When {
+    /// If that saves time
+    Auto,
+    Always,
+    Never,
+}

@@ -120,6 +120,10 @@ impl SweepObserver for RunCollector<'_> {
         collected.records.insert((case, stratum), record);
     }
 
+    fn withdraw(&self, case: usize) {
+        self.collected().records.retain(|(own, stratum), _| *own != case || *stratum == 0);
+    }
+
     fn must_stop(&self) -> bool {
         let args = self.request.args;
         let mut collected = self.collected();

@@ -11,6 +11,7 @@ mod collector;
 mod messages;
 mod programs;
 mod service;
+mod start_notes;
 mod strategies;
 mod watch;
 

@@ -2,8 +2,8 @@
 
 use super::collector::RunCollector;
 use super::watch::SweepWatch;
-use super::{Request, annotations, baseline, down_ns, messages};
-use crate::cli::args::SweepArgs;
+use super::{Request, annotations, baseline, down_ns, messages, start_notes};
+use crate::cli::args::{SweepArgs, When};
 use crate::cli::exit::Exit;
 use crate::cli::folder::Folder;
 use crate::cli::interrupt;
@@ -14,7 +14,9 @@ use aftermath_record::record::Record;
 use aftermath_record::summary::step_table::SweepOutcome;
 use aftermath_record::summary::{Report, Row};
 use aftermath_reports::write;
-use aftermath_runner::sweep::programs::{ProgramSweep, ProgramSweepOptions, SurveyedCase};
+use aftermath_runner::sweep::programs::{
+    ProgramSweep, ProgramSweepOptions, SkipStart, SurveyedCase,
+};
 use aftermath_scenario::config::AnyCase;
 use aftermath_terminal::table::{self, Detail};
 use std::io::Write;
@@ -60,6 +62,7 @@ pub fn sweep(request: &Request) -> Result<Exit, UsageError> {
     let mut collected = collector.collected.into_inner().expect("no run panicked");
     watch.begin("finding the source lines", None);
     sweep.add_source_lines(&cases, &mut collected.records);
+    start_notes::print(args, &sweep, &watch);
     drop(watch);
 
     let done = collected.records.len().saturating_sub(cases.len());
@@ -129,6 +132,12 @@ fn options(request: &Request) -> Result<ProgramSweepOptions, String> {
         limit: args.limit.map(NonZeroUsize::get),
         pairs: request.pairs(),
         shard: request.shard(),
+        skip_start: match args.skip_start {
+            When::Auto => SkipStart::Auto,
+            When::Always => SkipStart::Always,
+            When::Never => SkipStart::Never,
+        },
+        audit_ppm: args.audit,
     })
 }
 

@@ -6,13 +6,14 @@ use super::injection::Injection;
 use super::plan::CaseSweepPlan;
 use super::recovery::RecoveryRun;
 use super::settings::CaseSweepSettings;
+use super::start::SharedStart;
 use super::survey::ObservedRun;
 use crate::explore::cluster_search::aimed_cluster;
 use crate::explore::real_runs::RealRuns;
 use crate::subject::Subject;
 use crate::subject::generated::{of_seed, with_faults};
 use crate::subject::masking::mask_record;
-use crate::subject::recorded::RecordedSubject;
+use crate::subject::recorded::{RecordedRun, RecordedSubject};
 use crate::subject::references::ReferenceCache;
 use aftermath_application::recognised_servers;
 use aftermath_application::targets::inputs::RelatedInputs;
@@ -23,7 +24,7 @@ use aftermath_core::oversight;
 use aftermath_core::points::Action;
 use aftermath_core::seed::Seed;
 use aftermath_core::source_lines::{SourceLine, WantedCall};
-use aftermath_core::workload::Recorded;
+use aftermath_core::workload::{Recorded, WorkloadPlan};
 use aftermath_judge::history::shown_points;
 use aftermath_judge::plan::settled_service;
 use aftermath_judge::record::RunId;
@@ -59,6 +60,7 @@ pub struct CaseSweep<'a> {
     charges: OnceLock<Arc<EarlierCharges>>,
     /// When the load of that run ended, ns.
     load_end_ns: OnceLock<Nanos>,
+    pub start: SharedStart,
 }
 
 /// What the runs without faults have shown of a case so far.
@@ -120,8 +122,18 @@ impl<'a> CaseSweep<'a> {
         let written = ServiceCase { config, expect, draws: None, generated: None, ..case.clone() };
         let case = with_faults(scenario, &written, faults);
         let (charges, load_end_ns) = Default::default();
-        let sweep =
-            CaseSweep { scenario, case, spec, seed, settings, drops_faults, charges, load_end_ns };
+        let start = SharedStart::new(settings.skip_start, settings.audit_ppm);
+        let sweep = CaseSweep {
+            scenario,
+            case,
+            spec,
+            seed,
+            settings,
+            drops_faults,
+            charges,
+            load_end_ns,
+            start,
+        };
         let checked = sweep.subject(&sweep.case).preflight(sweep.id(0));
         checked.map_err(|why| why.to_string())?;
         Ok(sweep)
@@ -232,7 +244,7 @@ impl<'a> CaseSweep<'a> {
         stratum: u32,
         folders: &RealRuns,
     ) -> FaultRun {
-        let (record, run) = self.run(&self.case_with(trials), stratum, folders);
+        let (record, run) = self.run_trial(trials, stratum, folders);
         let mut tried = FaultRun { record, seconds: Vec::new(), misses_recovery: false };
         if let [first] = trials
             && tried.record.status == Status::Held
@@ -352,10 +364,31 @@ impl<'a> CaseSweep<'a> {
         let subject = self.subject(case);
         let id = self.id(stratum);
         let run = subject.run_with_history(id, folders.relative_folder(&subject, id));
-        if !oversight::are_runs_abandoned() {
-            folders.keep(&subject, id, &run);
+        keep(run, &subject, id, folders)
+    }
+
+    /// Works like [`CaseSweep::run`] for a run with faults, which may skip the start.
+    fn run_trial(
+        &self,
+        trials: &[&SweptFault],
+        stratum: u32,
+        folders: &RealRuns,
+    ) -> (Record, Recorded) {
+        let case = self.case_with(trials);
+        let Some(last) = trials.last() else { return self.run(&case, stratum, folders) };
+        let restarts =
+            |trial: &&&SweptFault| trial.kind.interrupts() && trial.kind != SweptFaultKind::Pause;
+        trials.iter().filter(restarts).for_each(|it| self.start.count_restart(&it.point.node));
+        let start = self.start.of_trial(&*case.config.service.hosts, last.kind);
+        let make = |plan: &WorkloadPlan| start.make_run(plan);
+        let subject = self.subject(&case).made_by(&make);
+        let id = self.id(stratum);
+        let run = subject.run_with_history(id, folders.relative_folder(&subject, id));
+        if start.confirm(run.record.status == Status::Held) {
+            keep(run, &subject, id, folders)
+        } else {
+            self.run(&case, stratum, folders)
         }
-        (run.record, run.result.unwrap_or_default())
     }
 
     fn subject<'s>(&'s self, case: &'s ServiceCase) -> RecordedSubject<'s> {
@@ -387,6 +420,19 @@ impl<'a> CaseSweep<'a> {
         }
         case
     }
+}
+
+/// Writes the files of a run.
+fn keep(
+    run: RecordedRun,
+    subject: &RecordedSubject,
+    id: RunId,
+    folders: &RealRuns,
+) -> (Record, Recorded) {
+    if !oversight::are_runs_abandoned() {
+        folders.keep(subject, id, &run);
+    }
+    (run.record, run.result.unwrap_or_default())
 }
 
 /// The note of a first run that could not show that duplicates are visible.

@@ -25,6 +25,8 @@ enum Line {
     /// Files with their stamps. They come before the first run that has used them.
     Files(Vec<(FileUse, u64)>),
     Run(Box<FinishedRun>),
+    /// Some runs have been withdrawn, so none may be reused.
+    NoReuse,
     /// All runs have been made.
     End,
 }
@@ -70,6 +72,7 @@ impl EarlierSweep {
                 Line::Key(key) => earlier.key = Some(key),
                 Line::Files(files) => earlier.files.extend(files),
                 Line::Run(run) => earlier.runs.push(*run),
+                Line::NoReuse => earlier.key = None,
                 Line::End => earlier.is_complete = true,
             }
         }
@@ -138,6 +141,10 @@ impl SweepJournal {
         self.write(&Line::Files(new.clone()))?;
         self.listed.extend(new.into_iter().map(|(used, _)| used));
         self.write(&Line::Run(Box::new(run.clone())))
+    }
+
+    pub fn forbid_reuse(&mut self) -> io::Result<()> {
+        self.write(&Line::NoReuse)
     }
 
     /// Notes that the sweep is complete.

@@ -19,6 +19,7 @@
 //! | How is the place of a fault named? | `place` |
 //! | Which faults of a scenario make up a trial? | `injection` |
 //! | How is one run made? | `case` |
+//! | Which runs skip the start of the programs? | `start` |
 //! | Which runs get source lines? | `source` |
 //! | When is a run of an earlier command reused? | `journal` |
 //!
@@ -41,6 +42,7 @@ mod settings;
 mod share;
 mod silent;
 mod source;
+mod start;
 mod survey;
 #[cfg(test)]
 mod tests;
@@ -63,6 +65,7 @@ use plan::CaseSweepPlan;
 use settings::CaseSweepSettings;
 pub use settings::ProgramSweepOptions;
 use share::{PlannedRun, SingleRuns, pair_runs, single_runs};
+pub use start::{SkipStart, StartSummary};
 use std::collections::BTreeMap;
 use std::hash::{Hash, Hasher};
 use std::io;
@@ -133,6 +136,9 @@ pub trait SweepObserver: Sync {
     /// Takes a run of the case with this index. A first run comes again when its plan has grown.
     fn add(&self, case: usize, run: SweptProgramRun);
 
+    /// Drops the runs with faults of the case with this index. They are then made again.
+    fn withdraw(&self, case: usize);
+
     /// Whether no further run may start.
     fn must_stop(&self) -> bool;
 }
@@ -191,6 +197,11 @@ impl<'a> ProgramSweep<'a> {
 
     pub fn case_name(&self, index: usize) -> &str {
         self.cases[index].case_name()
+    }
+
+    /// What the runs of a case have made of its start.
+    pub fn start_summary(&self, index: usize) -> StartSummary {
+        self.cases[index].start.summary()
     }
 
     /// The files of the runs so far.
@@ -285,7 +296,20 @@ impl<'a> ProgramSweep<'a> {
         jobs: usize,
         observer: &dyn SweepObserver,
     ) -> Option<SweepPhase> {
-        let cut_in = self.run_phases(cases, jobs, observer);
+        self.report_plans(cases, observer);
+        for FinishedRun { case, record, scenario, .. } in self.earlier.runs.iter().cloned() {
+            observer.add(case, SweptProgramRun { record, scenario });
+        }
+        for (sweep, case) in self.cases.iter().zip(&*cases) {
+            sweep.start.expect_runs(case.single_runs.saturating_sub(case.seconds.len()));
+        }
+        let mut cut_in = self.run_phases(cases, jobs, observer);
+        while self.withdraw_runs(cases, observer) && cut_in.is_none() {
+            cut_in = self.run_phases(cases, jobs, observer);
+        }
+        if cut_in.is_none() {
+            self.write_journal(SweepJournal::end);
+        }
         if let Some(file) = self.edited_file() {
             for case in &mut *cases {
                 case.survey.plan.table.edited_file = Some(file.clone());
@@ -327,10 +351,6 @@ impl<'a> ProgramSweep<'a> {
         jobs: usize,
         observer: &dyn SweepObserver,
     ) -> Option<SweepPhase> {
-        self.report_plans(cases, observer);
-        for FinishedRun { case, record, scenario, .. } in self.earlier.runs.iter().cloned() {
-            observer.add(case, SweptProgramRun { record, scenario });
-        }
         for phase in [
             SweepPhase::FirstPass,
             SweepPhase::FirstPair,
@@ -348,8 +368,22 @@ impl<'a> ProgramSweep<'a> {
                 return Some(phase);
             }
         }
-        self.write_journal(SweepJournal::end);
         None
+    }
+
+    /// Drops the runs of each case in which a whole run has differed from one that skipped the
+    /// start. Returns whether there is such a case.
+    fn withdraw_runs(&self, cases: &mut [SurveyedCase], observer: &dyn SweepObserver) -> bool {
+        let mut has_any = false;
+        for (index, (sweep, case)) in self.cases.iter().zip(cases).enumerate() {
+            if sweep.start.must_withdraw() {
+                case.seconds.clear();
+                observer.withdraw(index);
+                sweep.start.note_withdrawal();
+                has_any = true;
+            }
+        }
+        has_any
     }
 
     fn report_plans(&self, cases: &[SurveyedCase], observer: &dyn SweepObserver) {
@@ -444,6 +478,9 @@ impl<'a> ProgramSweep<'a> {
         // An interruption ends the processes of a run, which then shows nothing about the system.
         if is_interrupted() {
             return None;
+        }
+        if case.start.must_withdraw() {
+            self.write_journal(SweepJournal::forbid_reuse);
         }
         let has_held = run.record.status == Status::Held;
         let scenario = (!has_held).then(|| case.to_toml(&faults, &self.points_folder));

@@ -1,6 +1,7 @@
 //! Turns the options of a sweep into the faults that it tries in one case.
 
 use super::fault::{SweepScope, SweptFaultKind};
+use super::start::SkipStart;
 use aftermath_core::cluster::ClusterSpec;
 use aftermath_systems::protocol::Nanos;
 use aftermath_tables::diagnostic::suggest;
@@ -35,6 +36,10 @@ pub struct ProgramSweepOptions {
     pub pairs: usize,
     /// `--shard`: its index from 0, and the number of shards.
     pub shard: (usize, usize),
+    /// `--skip-start`.
+    pub skip_start: SkipStart,
+    /// `--audit`, in parts per million.
+    pub audit_ppm: u32,
 }
 
 /// What a sweep does with each case.
@@ -51,6 +56,8 @@ pub struct CaseSweepSettings {
     /// The kinds of the first and of the second of two faults; both are empty for single faults.
     pub first_kinds: BTreeSet<SweptFaultKind>,
     pub second_kinds: BTreeSet<SweptFaultKind>,
+    pub skip_start: SkipStart,
+    pub audit_ppm: u32,
 }
 
 impl CaseSweepSettings {
@@ -102,6 +109,8 @@ impl CaseSweepSettings {
             pause_ns: options.pause_ns,
             first_kinds,
             second_kinds,
+            skip_start: options.skip_start,
+            audit_ppm: options.audit_ppm,
         })
     }
 }
