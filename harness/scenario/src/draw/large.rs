@@ -52,13 +52,15 @@ fn checkpoint_cost(gaps: &mut Gaps, dice: &mut Dice, stream: &Stream, periods: &
     }
 }
 
-/// A timeout that only a fault makes a checkpoint exceed.
+/// A timeout that only a fault makes a checkpoint exceed. If full links did, the backlog of one
+/// restart would fail every later checkpoint, and the job would never commit again.
 fn checkpoint_timeout(gaps: &mut Gaps, dice: &mut Dice, entry: &StrategyEntry, periods: &Periods) {
     let is_known = |name: &&str| entry.options.iter().any(|doc| doc.name == *name);
     let is_open = |name: &&str| gaps.is_open(&format!("strategy.{name}"));
     if dice.one_in(10) && OF_TIMEOUTS.iter().all(|name| is_known(name) && is_open(name)) {
         let [timeout, tolerated] = OF_TIMEOUTS.map(|key| format!("strategy.{}.{key}", entry.name));
-        gaps.fill_time(&timeout, dice.percent(periods.commit, &[200, 400]));
+        let usual = dice.percent(periods.commit, &[200, 400]);
+        gaps.fill_time(&timeout, usual.saturating_add(periods.queueing));
         gaps.fill(&tolerated, dice.pick(&[0, 1, 3]));
     }
 }

@@ -21,6 +21,8 @@ pub struct Periods {
     timeout: Nanos,
     /// A generous bound on the time from an output to the commit of its transaction.
     pub commit: Nanos,
+    /// The longest that a barrier waits behind the tuples which credits allow on the links.
+    pub queueing: Nanos,
 }
 
 impl Periods {
@@ -39,7 +41,7 @@ pub fn fill(gaps: &mut Gaps, dice: &mut Dice, flow: &Dataflow, stream: &Stream) 
     let heartbeat = period("timing.heartbeat", HEARTBEAT, &[100, 100, 100, 200]);
     gaps.fill("timing.misses", dice.pick(&[3, 3, 2, 4]));
     let timeout = heartbeat.saturating_mul(gaps.number("timing.misses").unwrap_or(3));
-    let mut periods = Periods { interval, timeout, commit: 0 };
+    let mut periods = Periods { interval, timeout, commit: 0, queueing: 0 };
     gaps.fill_time("timing.redirect", dice.percent(timeout, &[20, 20, 5, 60, 150]));
     let save = if dice.one_in(2) { periods.delay(dice) } else { interval / 10 };
     let save = gaps.fill_time("storage.latency", save);
@@ -52,17 +54,20 @@ pub fn fill(gaps: &mut Gaps, dice: &mut Dice, flow: &Dataflow, stream: &Stream) 
     let spacing = |percent: u64| (stream.spacing_ns.saturating_mul(100) / percent).max(1);
     let service = flow.tasks().filter_map(|name| {
         let ns = dice.percent(spacing(traffic[name]), &[30, 30, 0, 10, 50, 50, 80]);
-        (ns > 0).then(|| (name.to_string(), time(ns)))
+        (ns > 0).then_some((name, ns))
     });
-    let service: Map<_, _> = service.collect();
+    let service = Vec::from_iter(service);
     if gaps.is_open("pipeline.capacity_per_s") {
-        gaps.fill("pipeline.service", service);
+        let times = service.iter().map(|(name, ns)| (name.to_string(), time(*ns)));
+        gaps.fill("pipeline.service", Map::from_iter(times));
     }
     let busiest = spacing(traffic.values().copied().max().unwrap_or(100));
     let hop = delays(gaps, dice, flow, &periods);
     capacities(gaps, dice, flow, stream, (&periods, busiest, hop));
     let way = hop.saturating_mul(flow.graph.operators.len() as u64 + 4);
     periods.commit = interval.saturating_add(save.saturating_mul(2)).saturating_add(way);
+    let credits = gaps.number("network.credits").unwrap_or(0);
+    periods.queueing = service.iter().map(|(_, ns)| ns).sum::<Nanos>().saturating_mul(credits);
     periods
 }
 
