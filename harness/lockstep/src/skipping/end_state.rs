@@ -105,7 +105,7 @@ impl World {
     fn save_process(
         &mut self,
         process: Tracee,
-        saved_mappings: &mut BTreeSet<(String, u64)>,
+        saved_mappings: &mut BTreeSet<String>,
     ) -> Result<SavedProcess> {
         let mut threads = Vec::new();
         for id in &self.processes[&process].threads {
@@ -120,11 +120,13 @@ impl World {
         }
         let thread = self.any_thread(process);
         let mappings = pages::mappings(thread);
-        let shared = mappings.iter().filter(|it| {
-            it.is_shared
-                && saved_mappings
-                    .insert((format!("{} {}", it.source, it.name), it.range.end - it.range.start))
-        });
+        // Each host numbers its System V segments from 0.
+        let host = self.processes[&process].host;
+        let identity = |it: &Mapping| {
+            format!("{host:?} {} {} {}", it.source, it.name, it.range.end - it.range.start)
+        };
+        let shared =
+            mappings.iter().filter(|it| it.is_shared && saved_mappings.insert(identity(it)));
         let file = &mut self.skipping().file;
         Ok(SavedProcess {
             id: process.id(),

@@ -27,6 +27,8 @@ pub enum Event {
     Passed(Box<PassedCall>),
     /// Shared mappings had these contents just before such a call.
     SharedPages(Vec<Pages>),
+    /// These descriptors had these positions at the next stop, whose handler looks at them.
+    Positions(Vec<(i32, u64)>),
     Stopped(Box<RecordedStop>),
     /// The tracer has read memory. `bytes` is `None` if that has failed.
     Read {

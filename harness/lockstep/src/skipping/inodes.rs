@@ -143,7 +143,9 @@ impl World {
         let (tape, inodes) = (&skipping.tape, &mut skipping.inodes);
         if !tape.has(call.thread) {
             let shown = inodes.shown(inode);
-            if shown != inode && !tape.is_running() {
+            // Any other host has seen the real numbers from the beginning.
+            let is_replayed = call.host.is_some_and(|host| skipping.hosts.contains(&host));
+            if shown != inode && is_replayed && !tape.is_running() {
                 buffer.write(call.thread, shown)?;
             }
         } else if !tape.is_replay {

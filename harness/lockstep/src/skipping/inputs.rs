@@ -57,6 +57,11 @@ pub fn has_failed_without_effect(call: &Call, result: i64) -> bool {
     ERRORS.contains(&result) && !may_stop_midway
 }
 
+/// A descriptor with its position, if it has one.
+pub fn position(call: &Call, fd: i32) -> Option<(i32, u64)> {
+    Some((fd, tell(copy_fd(call, fd).ok()?).ok()?))
+}
+
 pub fn set_positions(call: &Call, positions: &[(i32, u64)]) -> Result<()> {
     for (fd, position) in positions {
         seek(copy_fd(call, *fd)?, SeekFrom::Start(*position))?;
@@ -219,11 +224,7 @@ impl Collector<'_> {
             }
             Reads::Vectors(index) => self.add_vectors(call.pointer(index), call.size(index + 1)),
             Reads::Message(index) => self.add_message(call.pointer(index)),
-            Reads::Position(index) => {
-                let fd = call.int(index);
-                let position = copy_fd(call, fd).ok().and_then(|own| tell(own).ok());
-                self.inputs.positions.extend(position.map(|position| (fd, position)));
-            }
+            Reads::Position(index) => self.inputs.positions.extend(position(call, call.int(index))),
         }
     }
 

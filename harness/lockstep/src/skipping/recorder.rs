@@ -171,6 +171,9 @@ impl World {
             // The filter has stopped the call, and its handler may yet leave it to the kernel.
             _ => self.skipping().recorder.begun = None,
         }
+        if matches!(kind, StopKind::Entered) {
+            self.record_source_of_copy(&self.call_of(id))?;
+        }
         let thread = &self.threads[&id];
         let counters = Counters {
             idle_calls: thread.idle_calls,
@@ -185,6 +188,21 @@ impl World {
         if matches!(kind, StopKind::Entered) {
             self.note_stop_at_call(id, place, has_drawn);
         }
+        Ok(())
+    }
+
+    /// Takes a call that may copy from a file, and whose bytes the recording then lacks.
+    fn record_source_of_copy(&mut self, call: &Call) -> Result<()> {
+        let source = match call.number {
+            SYS_sendfile => call.int(1),
+            SYS_splice | SYS_copy_file_range => call.int(0),
+            _ => return Ok(()),
+        };
+        let skipping = self.skipping();
+        if skipping.recorder.shared.has_mapped(call, source) {
+            return give_up("a program copied from a file that it had mapped for writing");
+        }
+        skipping.tape.push(Event::Positions(Vec::from_iter(inputs::position(call, source))));
         Ok(())
     }
 

@@ -43,6 +43,9 @@ impl World {
                 Some(Event::SharedPages(saved)) => {
                     pages::load_shared(id, &saved, &self.skipping().file)?;
                 }
+                Some(Event::Positions(positions)) => {
+                    inputs::set_positions(&self.call_of(id), &positions)?;
+                }
                 Some(Event::Passed(call)) if call.thread == id.id() && reached.is_none() => {
                     reached = self.repeat_call(id, &call)?;
                 }
