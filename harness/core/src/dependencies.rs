@@ -31,8 +31,9 @@ pub struct FileListing {
     pub has_uncopied_result: bool,
     /// The files that they have created, removed or opened for writing.
     written: BTreeSet<PathBuf>,
-    /// Whether they have done more to those than to append.
-    has_overwritten: bool,
+    /// The paths at which they have done more than to append.
+    #[serde(default)]
+    overwritten: BTreeSet<PathBuf>,
     /// The files whose mode or owner they have set.
     with_new_mode: BTreeSet<PathBuf>,
 }
@@ -58,19 +59,20 @@ impl FileListing {
         let name = PathBuf::from(path.to_string_lossy().into_owned());
         // `mv report.txt app` first tries to replace the folder, which changes nothing below it.
         let is_folder = path.symlink_metadata().is_ok_and(|it| it.is_dir());
+        if matches!(change, MachineChange::Overwrite | MachineChange::MoveAway) {
+            self.overwritten.insert(name.clone());
+        }
         if change == MachineChange::Mode {
             self.with_new_mode.insert(name);
         } else if !is_folder || change == MachineChange::MoveAway {
             self.written.insert(name);
         }
-        self.has_overwritten |=
-            matches!(change, MachineChange::Overwrite | MachineChange::MoveAway);
     }
 
     /// Whether they have changed a file of the machine other than a log, which is only appended to.
     pub fn changes_machine(&self) -> bool {
         let mut read = self.uses.iter().filter(|used| used.access != Access::Looked);
-        self.has_overwritten || read.any(|used| self.written.contains(&used.path))
+        !self.overwritten.is_empty() || read.any(|used| self.written.contains(&used.path))
     }
 }
 
@@ -87,6 +89,8 @@ pub struct Dependencies {
     unsteady: BTreeSet<FileUse>,
     /// The files that the programs themselves change.
     written: BTreeSet<PathBuf>,
+    /// The paths at which they do more than to append.
+    overwritten: BTreeSet<PathBuf>,
     /// The files whose mode or owner they set, each with the start of the first run that did.
     with_new_mode: BTreeMap<PathBuf, Metadata>,
 }
@@ -131,10 +135,11 @@ impl Dependencies {
         changed.find(|path| read.contains(path) && !path.is_dir() && !is_own(path)).map(|it| &**it)
     }
 
-    /// A file that the programs both write and read, so that it may carry state from run to run.
+    /// A file that the programs replace, or append to and read, so that it may carry state from run to run.
     pub fn file_with_state(&self) -> Option<&Path> {
         let read = self.files.keys().chain(&self.unsteady).filter(|it| it.access != Access::Looked);
-        read.map(|used| &*used.path).find(|path| self.written.contains(*path))
+        let reread = read.map(|used| &used.path).filter(|path| self.written.contains(*path));
+        reread.chain(self.overwritten.iter().filter(|path| path.is_file())).next().map(|it| &**it)
     }
 
     /// Adds the files of a run that has just ended. `start` describes a file that was written just
@@ -144,6 +149,7 @@ impl Dependencies {
             self.doubt.get_or_insert(DependencyDoubt::Unlisted);
         }
         self.written.extend(listing.written);
+        self.overwritten.extend(listing.overwritten);
         for path in listing.with_new_mode {
             self.with_new_mode.entry(path).or_insert_with(|| start.clone());
         }

@@ -11,9 +11,12 @@ use std::time::Duration;
 
 const SCENARIO: &str = r#"
 drain_within = "3s"
-nodes = [{ role = "api", start = 'exec /usr/bin/python3 -S "$HERE/starter.py"' }]
+nodes = [
+    { role = "twin", start = '/usr/bin/python3 -S "$HERE/starter.py"' },
+    { role = "api", start = 'exec /usr/bin/python3 -S "$HERE/starter.py"' },
+]
 inputs.requests = { http = "POST http://api:8000/{id}", count = 6 }
-outputs.states = { sqlite = "app.db", sql = "select * from states", key = ["input"] }
+outputs.states = { sqlite = "app.db", on = "api", sql = "select * from states", key = ["input"] }
 "#;
 
 /// Five runs, each of which has rows from the first start of the program.
@@ -98,7 +101,7 @@ mod wide {
         project.run_once();
         let rows = text_of(&project.folder.at("aftermath-out/runs/app/base/0/states.jsonl"));
         let state = "['remembered-value-1', ['alarm'], True, -15, (500, 500), '0123456789', 4, \
-                     True, True, True, 42]";
+                     True, True, True, 42, 'api1', 'service']";
         assert_eq!(rows.matches(state).count(), 6, "{rows}");
     }
 
@@ -112,21 +115,28 @@ mod wide {
 
     #[test]
     #[ignore = "wide"]
-    fn a_call_with_unknown_effects_leaves_the_runs_whole() {
-        let project = starter();
-        project.edit("app.toml", "exec ", "UNKNOWN_CALL=1 exec ");
-        let ran = sweep(&project, &ALWAYS).exits(0);
-        ran.complains("the runs could not skip the start: `python3` made the system call");
+    fn a_call_that_a_replay_cannot_repeat_leaves_the_runs_whole() {
+        let copy = "kept = mmap.mmap(os.open('mapped', os.O_RDWR), 0)\n\
+                    os.copy_file_range(os.open('mapped', os.O_RDONLY), lock, 3)";
+        for (lines, why) in [
+            ("libc.sethostname(b'shop', 4)", "`python3` made the system call"),
+            (copy, "a program copied from a file that it had mapped for writing"),
+        ] {
+            let project = starter();
+            project.edit("starter.py", "\n# SQLite refuses", &format!("{lines}\n# SQLite refuses"));
+            let ran = sweep(&project, &ALWAYS).exits(0);
+            ran.complains(&format!("the runs could not skip the start: {why}"));
+        }
     }
 
     #[test]
     #[ignore = "wide"]
     fn no_recorded_bytes_are_written_into_a_file_that_outlives_the_runs() {
-        let project = starter();
-        project.folder.write("count", "0");
-        let count = r#"echo $(($(cat "$HERE/count") + 1)) >"$HERE/count"; exec "#;
-        project.edit("app.toml", "exec ", count);
-        sweep(&project, &ALWAYS).exits(0).complains("count, which outlives a run");
+        for start in [r#"echo . >>"$HERE/log"; cat "$HERE/log""#, r#"echo . >"$HERE/log""#] {
+            let project = starter();
+            project.edit("app.toml", "exec ", &format!("{start}; exec "));
+            sweep(&project, &ALWAYS).exits(0).complains("log, which outlives a run");
+        }
     }
 
     #[test]

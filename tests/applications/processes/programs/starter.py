@@ -3,6 +3,7 @@
 import contextlib
 import ctypes
 import fcntl
+import functools
 import mmap
 import os
 import resource
@@ -17,6 +18,8 @@ from queue import Queue
 
 # A test overwrites this text in the recording. No file of the program has it.
 MARKER = "-".join(["remembered", "value", "1"])
+
+libc = ctypes.CDLL(None)
 
 
 def write_through_mapping(name, text):
@@ -57,6 +60,18 @@ def start_doubler():
     return lambda number: questions.put(number) or answers.get()
 
 
+def attach_segment():
+    """The first segment of System V memory has the same numbers on every node."""
+    libc.shmat.restype = ctypes.c_void_p
+    address = libc.shmat(libc.shmget(1, 16, 0o1600), None, 0)
+    return (ctypes.c_char * 16).from_address(address)
+
+
+@functools.cache
+def piped_text():
+    return os.read(piped, 100).decode()
+
+
 def is_locked(name):
     command = ["flock", "--nonblock", name, "true"]
     return subprocess.run(command, check=False).returncode != 0
@@ -81,8 +96,12 @@ fcntl.flock(lock, fcntl.LOCK_EX)
 lock_file = os.fstat(lock)
 count_up = start_counter()
 double = start_doubler()
-if os.environ.get("UNKNOWN_CALL"):
-    assert ctypes.CDLL(None).sethostname(b"shop", 4) == 0
+segment = attach_segment()
+segment.value = socket.gethostname().encode()
+piped, into_pipe = os.pipe()
+with open(__file__, "rb", buffering=0) as source:
+    source.seek(5)
+    libc.sendfile(into_pipe, source.fileno(), None, 7)
 
 # SQLite refuses to write if the inode of its file is no longer the one that it has opened.
 db = sqlite3.connect("app.db")
@@ -104,6 +123,8 @@ def state():
             os.path.samestat(lock_file, os.stat("lock")),
             count_up() > 1,
             double(21),
+            segment.value.decode(),
+            piped_text(),
         ]
 
 

@@ -89,7 +89,7 @@ pub struct SweepArgs {
     /// Accept the findings of this sweep, and write them to the baseline
     #[arg(long, requires = "baseline", conflicts_with = "fail_fast")]
     pub bless: bool,
-    /// When the runs of an application skip the computing in the start of its programs
+    /// When the runs of an application skip the computing in the start of its programs; `auto`: if that saves time
     #[arg(long, value_enum, value_name = "WHEN", default_value_t = When::Auto)]
     pub skip_start: When,
     /// Share of the runs that took a shortcut and are rerun from start to end to confirm their verdict
@@ -153,7 +153,6 @@ aftermath: a run that ended early gets another verdict when it is run from start
 
 #[derive(Clone, Copy, Debug, clap::ValueEnum)]
 pub enum When {
-    /// If that saves time
     Auto,
     Always,
     Never,

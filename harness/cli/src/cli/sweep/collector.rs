@@ -121,7 +121,9 @@ impl SweepObserver for RunCollector<'_> {
     }
 
     fn withdraw(&self, case: usize) {
-        self.collected().records.retain(|(own, stratum), _| *own != case || *stratum == 0);
+        self.collected().records.retain(|(own, stratum), record| {
+            *own != case || *stratum == 0 || record.status != Status::Held
+        });
     }
 
     fn must_stop(&self) -> bool {

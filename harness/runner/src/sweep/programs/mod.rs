@@ -136,7 +136,7 @@ pub trait SweepObserver: Sync {
     /// Takes a run of the case with this index. A first run comes again when its plan has grown.
     fn add(&self, case: usize, run: SweptProgramRun);
 
-    /// Drops the runs with faults of the case with this index. They are then made again.
+    /// Drops the runs with faults that have held in the case with this index. They are made again.
     fn withdraw(&self, case: usize);
 
     /// Whether no further run may start.
@@ -475,12 +475,12 @@ impl<'a> ProgramSweep<'a> {
             return None;
         }
         let run = case.try_faults(&survey.plan, &faults, planned.stratum, &self.folders);
+        if case.start.must_withdraw() {
+            self.write_journal(SweepJournal::forbid_reuse);
+        }
         // An interruption ends the processes of a run, which then shows nothing about the system.
         if is_interrupted() {
             return None;
-        }
-        if case.start.must_withdraw() {
-            self.write_journal(SweepJournal::forbid_reuse);
         }
         let has_held = run.record.status == Status::Held;
         let scenario = (!has_held).then(|| case.to_toml(&faults, &self.points_folder));

@@ -3,7 +3,7 @@
 //! The first run with a fault records the start, and later ones replay it. The backend compares the
 //! trace and the state of the kernel, but it cannot see a wrong page of memory. So each run that
 //! has not held is made again as a whole run, and so is a sample of the others. If the two differ,
-//! no run of the case so far counts.
+//! the runs of the case that have held so far do not count.
 
 use super::fault::SweptFaultKind;
 use aftermath_core::dependencies;
@@ -21,8 +21,8 @@ const CPU_NS_MIN: Nanos = SECOND;
 /// So does skipping in a sweep with fewer runs.
 const RUNS_MIN: usize = 6;
 
-/// These of the skipping runs that hold are always audited, counted from 1.
-const ALWAYS_AUDITED: [u64; 2] = [1, 10];
+/// Of the runs that skip and hold, the one with this number is audited even in a short sweep.
+const SECOND_AUDIT: u64 = 10;
 
 /// A recording is given up when it has failed in so many more runs than it has served.
 const FAILURES_MAX: i64 = 2;
@@ -70,8 +70,10 @@ struct State {
     summary: StartSummary,
     /// The replays of the present recording that have failed, less those that have not.
     failures: i64,
-    /// The runs that have skipped the start and held.
+    /// The runs that have replayed it and held.
     held: u64,
+    /// Whether a whole run has confirmed one of its replays. Until then, each is audited.
+    is_confirmed: bool,
     /// For each kind of fault, its runs that have held less those that have not.
     balances: BTreeMap<SweptFaultKind, i64>,
     /// Whether runs so far rest on a recording that a whole run has contradicted.
@@ -93,15 +95,14 @@ pub struct TrialStart<'a> {
     shared: &'a SharedStart,
     hosts: &'a dyn Hosts,
     kind: SweptFaultKind,
-    last_run: Mutex<LastRun>,
+    made: Mutex<MadeRuns>,
 }
 
 #[derive(Default)]
-enum LastRun {
-    #[default]
-    None,
-    Whole,
-    Skipped(Box<(WorkloadPlan, Recorded)>),
+struct MadeRuns {
+    count: usize,
+    /// The first run with its plan, if it has skipped the start.
+    skipped: Option<(WorkloadPlan, Recorded)>,
 }
 
 impl SharedStart {
@@ -118,7 +119,7 @@ impl SharedStart {
 
     /// `kind` is that of its last fault.
     pub fn of_trial<'a>(&'a self, hosts: &'a dyn Hosts, kind: SweptFaultKind) -> TrialStart<'a> {
-        TrialStart { shared: self, hosts, kind, last_run: Mutex::default() }
+        TrialStart { shared: self, hosts, kind, made: Mutex::default() }
     }
 
     pub fn count_restart(&self, node: &str) {
@@ -143,6 +144,16 @@ impl SharedStart {
         self.state.lock().expect("no run panicked")
     }
 
+    /// Counts a run that has skipped the start and held.
+    fn is_audit_due(&self) -> bool {
+        let mut state = self.state();
+        state.held += 1;
+        let audits = |held: u64| held * self.audit_ppm / MILLION;
+        !state.is_confirmed
+            || state.held == SECOND_AUDIT
+            || audits(state.held) > audits(state.held - 1)
+    }
+
     fn record(
         &self,
         hosts: &dyn Hosts,
@@ -155,8 +166,12 @@ impl SharedStart {
             Ok(recording) => {
                 let pays = self.mode == SkipStart::Always || recording.cost.cpu_ns >= CPU_NS_MIN;
                 state.summary.cost = Some(recording.cost.clone());
-                state.failures = 0;
-                state.stage = if pays { Stage::Ready(Arc::new(recording)) } else { Stage::Off };
+                (state.failures, state.held, state.is_confirmed) = (0, 0, false);
+                state.stage = if pays && !state.summary.has_differed {
+                    Stage::Ready(Arc::new(recording))
+                } else {
+                    Stage::Off
+                };
             }
             Err(why) => state.give_up(scope, why),
         }
@@ -207,13 +222,14 @@ impl State {
 impl TrialStart<'_> {
     /// Works like [`Hosts::record`]. A trial makes a second run if the first is likely to be broken.
     pub fn make_run(&self, plan: &WorkloadPlan) -> Result<Recorded, RunError> {
-        let may_skip = matches!(self.replace_last_run(LastRun::Whole), LastRun::None)
+        self.made().count += 1;
+        let may_skip = self.made().count == 1
             && plan.application.as_ref().is_some_and(|it| !it.has_fault_from_start);
         match if may_skip { self.claim_stage() } else { Stage::Off } {
             Stage::Wanted(scope) => self.shared.record(self.hosts, plan, scope),
             Stage::Ready(recording) => match self.shared.replay(self.hosts, plan, &recording) {
                 Some(run) => {
-                    self.replace_last_run(LastRun::Skipped(Box::new((plan.clone(), run.clone()))));
+                    self.made().skipped = Some((plan.clone(), run.clone()));
                     Ok(run)
                 }
                 None => self.hosts.record(plan),
@@ -222,8 +238,8 @@ impl TrialStart<'_> {
         }
     }
 
-    fn replace_last_run(&self, run: LastRun) -> LastRun {
-        std::mem::replace(&mut *self.last_run.lock().expect("no run panicked"), run)
+    fn made(&self) -> MutexGuard<'_, MadeRuns> {
+        self.made.lock().expect("no run panicked")
     }
 
     /// What this trial is to do with the start.
@@ -247,23 +263,23 @@ impl TrialStart<'_> {
 
     /// Takes the verdict, and returns whether it stands. If not, the trial must be made again.
     pub fn confirm(&self, has_held: bool) -> bool {
-        let mut state = self.shared.state();
-        *state.balances.entry(self.kind).or_default() += if has_held { 1 } else { -1 };
-        let LastRun::Skipped(run) = self.replace_last_run(LastRun::Whole) else { return true };
-        let (plan, skipped) = *run;
-        if has_held {
-            state.held += 1;
-            let audits = |held: u64| held * self.shared.audit_ppm / MILLION;
-            if !ALWAYS_AUDITED.contains(&state.held) && audits(state.held) == audits(state.held - 1)
-            {
-                return true;
-            }
+        *self.shared.state().balances.entry(self.kind).or_default() +=
+            if has_held { 1 } else { -1 };
+        let MadeRuns { count, skipped } = std::mem::take(&mut *self.made());
+        let Some((plan, skipped)) = skipped else { return true };
+        let needs_whole_run = match count {
+            1 => !has_held || self.shared.is_audit_due(),
+            // The verdict is that of a whole run. If that has held, the first has not looked alike.
+            _ => has_held,
+        };
+        if !needs_whole_run {
+            return true;
         }
-        drop(state);
         let is_same = self.hosts.record(&plan).is_ok_and(|whole| is_same_run(&whole, &skipped));
         let mut state = self.shared.state();
         if is_same {
             state.summary.confirmed += 1;
+            state.is_confirmed = true;
         } else {
             // An audit that was abandoned has confirmed nothing, but contradicts nothing either.
             state.must_withdraw |= !oversight::are_runs_abandoned();
@@ -287,5 +303,5 @@ fn obstacle_on_machine() -> Option<String> {
         return Some("the sweep charges CPU time".to_string());
     };
     let file = dependencies.file_with_state()?;
-    Some(format!("the programs write and read {}, which outlives a run", file.display()))
+    Some(format!("the programs keep state in {}, which outlives a run", file.display()))
 }
