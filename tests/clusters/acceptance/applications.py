@@ -69,6 +69,15 @@ EXAMPLES = {
         options=("--case", "key after commit", "--case", "key in transaction"),
         broken_by_own_fault=("asynchronous commit", ("reservations", "lost")),
     ),
+    "spring-jpa": Example(
+        "shop.toml",
+        buggy_case="two transactions",
+        correct_case="one transaction",
+        anomaly=("bookings", "lost"),
+        broken=[("COMMIT to db1", "process-crash")],
+        held=[],
+        options=("--step", "COMMIT", "--faults", "process-crash", "--limit", "2"),
+    ),
     "dbos": Example(
         "dbos.toml",
         buggy_case="2.23.0",
