@@ -534,3 +534,17 @@ mod wide {
         same(one, &four, &[]);
     }
 }
+
+#[test]
+fn a_campaign_has_a_default_folder_of_its_own() {
+    let scratch = Scratch::new("campaign-default");
+    let path = scenario(&scratch);
+    for verb in ["run", "campaign", "run"] {
+        let mut command = command(PROGRAM);
+        command.current_dir(scratch.path());
+        command.args([verb, &path, "--case", "strata", "--seeds", "0..1"]);
+        finish(command).exits(0);
+    }
+    let records = load::read_records(Path::new(&scratch.at("aftermath-campaign/records.jsonl")));
+    assert_eq!(records.expect("records").len(), 2);
+}

@@ -39,7 +39,7 @@ pub struct CampaignArgs {
     #[arg(long, value_name = "N", default_value_t = 200)]
     pub shrink: u32,
     /// Folder of the campaign; if it exists, the campaign resumes
-    #[arg(long, value_name = "DIR")]
+    #[arg(long, value_name = "DIR", default_value = "aftermath-campaign")]
     pub out: PathBuf,
     /// Print tables, or one JSON line per run
     #[arg(long, value_enum, default_value_t = Format::Human)]
@@ -67,8 +67,7 @@ byte. For the figures it needs the stories.jsonl of each shard next to its recor
 single runs, not whole cases. A shard without a run exits with 4.
 
 Examples:
-  aftermath campaign scenarios/campaign.toml --seeds 0..20 --time-limit 30m \\
-      --out all
+  aftermath campaign scenarios/campaign.toml --seeds 0..20 --time-limit 30m
   aftermath campaign scenarios/campaign.toml --shard 2/100 --out part-2
   aftermath report part-*/records.jsonl --out merged
 

@@ -11,7 +11,7 @@ use std::sync::Mutex;
 use std::{fs, io};
 
 /// These folders change without a change of the application.
-const NOT_HASHED: [&str; 3] = [".git", "__pycache__", "aftermath-out"];
+const NOT_HASHED: [&str; 4] = [".git", "__pycache__", "aftermath-out", "aftermath-campaign"];
 
 pub fn bind_mounts_of<'a>(roles: impl Iterator<Item = &'a Role>) -> Vec<&'a String> {
     let volumes = roles.filter_map(Role::unpacked).flat_map(|image| &image.volumes);
