@@ -31,7 +31,7 @@ const ALL: &[Template] = &[
     },
     Template {
         name: "dataflow",
-        summary: "a stream job to make your own: sources, a join, windows, sinks",
+        summary: "a stream job to adapt: sources, a join, windows and sinks",
         files: &[("dataflow.toml", include_str!("../dataflow.toml"))],
         command: "aftermath run dataflow.toml",
         next_step: "Then describe your job in [pipeline.operators] of dataflow.toml.\n\
@@ -101,7 +101,7 @@ const ALL: &[Template] = &[
     #[cfg(all(feature = "real", target_os = "linux"))]
     Template {
         name: "consumer",
-        summary: "a queue's consumer under kill -9; for your worker, take app",
+        summary: "a queue's consumer under kill -9; to test a worker, use app",
         files: &[
             ("consumer.toml", include_str!("../real/own-consumer.toml")),
             ("consumer.py", include_str!("../real/consumer.py")),

@@ -72,7 +72,7 @@ const UNMODELLED: &[(Names, &str)] = &[
 
 pub const ENGINE: Engine = Engine {
     name: "kafka-streams",
-    summary: "a scenario from a Kafka Streams job's properties, likewise",
+    summary: "a scenario from Kafka Streams properties: pass them with --from",
     example: "streams.properties, application.yml or a ConfigMap with one of them",
     translate,
 };

@@ -51,7 +51,7 @@ of each run. A simulated run depends only on its scenario and seed, so an
 unchanged program prints nothing. check rejects real processes, except for a
 cluster with --deterministic. Its runs also depend on the machine and the
 installed files, so use budgets or tolerances on other machines. A changed hash
-alone never fails.
+of a run's trace alone never fails.
 
 --fail-on change fails on any difference. --fail-on regression passes
 improvements; it fails if a run is worse or cannot be compared, and if a case is
@@ -81,6 +81,6 @@ Examples:
   aftermath check s.toml --baseline budgets.toml --fail-on budget
 
 Exit codes: 0 passed or blessed; 1 failed; 2 wrong usage, invalid scenario,
-unusable baseline or write error; 3 a case is inconclusive, with --guarantee,
---fail-on budget or a cluster; 4 nothing ran; 101 a bug in aftermath;
+unusable baseline or write error; 3 a case is inconclusive (only for a cluster,
+or with --guarantee or --fail-on budget); 4 nothing ran; 101 a bug in aftermath;
 130 interrupted, with nothing written.";

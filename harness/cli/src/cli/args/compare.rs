@@ -55,8 +55,9 @@ pub struct CompareArgs {
 
 /// Below `aftermath compare --help`.
 const AFTER_HELP: &str = "\
-Each file is CSV, JSON lines or a table of psql, plain or gzip; a build with the feature
-`parquet` also reads Parquet. A column can be a path into JSON, such as after.id.
+Each side is a file or a folder of files: CSV, JSON lines, a table of psql or Markdown, or the
+output of Kafka's console consumer, plain or gzip. A build with the feature `parquet` also reads
+Parquet. A column can be a path into JSON, such as after.id.
 
 An id that appears twice in EXPECTED is expected twice. Values are compared by meaning: 17.50 is
 17.5, and the order of JSON keys does not matter. A time is a number in any unit, or a timestamp

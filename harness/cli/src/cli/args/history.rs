@@ -10,7 +10,7 @@ use std::time::Duration;
 #[derive(clap::Args, Debug)]
 #[command(after_help = after_help())]
 pub struct HistoryArgs {
-    /// The history: JSON lines or one array, Jepsen's EDN, or Jepsen's log
+    /// The history: JSON lines or one array, Jepsen's EDN, or Jepsen's log; - reads standard input
     #[arg(value_name = "FILE")]
     pub file: PathBuf,
     /// The data type to check the history against

@@ -67,7 +67,7 @@ pub enum Command {
     Run(RunArgs),
     /// Run scenarios over many seeds, resumably and in shards
     Campaign(CampaignArgs),
-    /// Inject a fault at every protocol point, or every send and file operation, and check each run
+    /// Inject a fault at each step of a program or a protocol in turn, and check each run
     Sweep(SweepArgs),
     /// Reproduce one run and print its timeline
     Replay(ReplayArgs),
@@ -104,7 +104,8 @@ Examples:
   aftermath check job.toml --baseline baseline.toml --bless
                                           record a baseline for CI
   aftermath init service --out relay      a tokio service with its `cargo test`
-  aftermath init app                      a small shop, to crash at every step
+  aftermath init app                      a small shop with three bugs
+  aftermath sweep shop.toml               crash it at every step
   aftermath compare expected.csv observed.csv
                                           check the outputs of any system
   aftermath history kv.edn --model kv     check a history, such as Jepsen's
@@ -117,9 +118,9 @@ Exit codes:
     0  held: every guarantee and expectation held
     1  broken: at least one did not; for check, also a difference from the baseline
     2  wrong usage, an error in a scenario, or a file or stdout that cannot be written
-    3  inconclusive: a case lacks evidence, such as an effective fault or a drained queue
+    3  inconclusive: for example, no fault had an effect, or work was still pending
     4  nothing ran
-  101  a bug in aftermath: a panic, or its two simulators disagree
+  101  a bug in aftermath, such as a panic or a simulated run that does not repeat
   130  interrupted by Ctrl-C or SIGTERM; finished runs are written, except by check
 
 Colours follow NO_COLOR, CLICOLOR and CLICOLOR_FORCE.";

@@ -16,7 +16,7 @@ pub struct ReplayArgs {
     pub run: OneRun,
     #[command(flatten)]
     pub demand: Demand,
-    /// Use this engine instead of the scenario's
+    /// Use this message queue instead of the scenario's [engine]
     #[arg(long, value_name = "NAME")]
     pub engine: Option<String>,
     #[arg(long, value_name = "WORLD", value_parser = worlds(), help = WORLD)]
@@ -28,7 +28,7 @@ pub struct ReplayArgs {
     /// Also print the logs of an application or a deterministic cluster, merged in the order of virtual time
     #[arg(long)]
     pub log: bool,
-    /// Repeat a run that charges computing with its CPU times, from the charges.json in its folder
+    /// For a scenario with [computing]: reuse the CPU times in this charges.json, so that the run repeats exactly
     #[arg(long, value_name = "FILE")]
     pub charges: Option<PathBuf>,
     #[command(flatten)]
@@ -56,12 +56,12 @@ const AFTER_HELP: &str = "\
 When `run` reports a broken case, it prints the command that replays one of its broken runs. Each
 record in records.jsonl has the command for its own run, in the field `replay`.
 
-A simulated run is executed twice, and both executions must match event by event. Real processes
-get the same inputs and fault schedule again, but their timing and outcome may differ. A cluster
-with --deterministic repeats its run, prints its hash, and writes the logs of all hosts to
-cluster.log in the order of virtual time.
+A simulated run is executed twice, and both executions must match event by event. An application,
+or a cluster with --deterministic, repeats its run, prints its hash, and writes the logs of all
+hosts to cluster.log in the order of virtual time. Processes in real time get the same inputs and
+fault schedule again, but their timing and outcome may differ.
 
-With --archive, a broken run of such a cluster becomes one file that you can send: the scenario with
+With --archive, a broken run in virtual time becomes one file that you can send: the scenario with
 its files, the checksums of the programs, the disks and one log. Name that file in the place of
 SCENARIO to repeat the run on another machine. This runs the archive's scripts as you, so it asks
 first, or needs --trust.
@@ -85,4 +85,4 @@ protocol points, and trace adds every handler.
 
 Exit codes: 0 held or not covered, 1 broken, 2 wrong usage or invalid scenario, 3 inconclusive,
 101 a bug in aftermath. With --archive: 0 written, 3 the run is not broken or did not repeat. An
-archive whose violation does not repeat gives 0 if a program differs from the sender's, and else 3.";
+archive whose violation does not repeat gives 0 if --use has named another build, and else 3.";

@@ -6,7 +6,7 @@ use std::path::PathBuf;
 #[derive(clap::Args, Debug)]
 #[command(after_help = AFTER_HELP)]
 pub struct ReportArgs {
-    /// Output folders or record files from `run` or `campaign`, or parts of such files
+    /// Output folders or record files from `run`, `campaign` or `sweep`, or parts of such files
     #[arg(required = true, value_name = "RECORDS")]
     pub records: Vec<PathBuf>,
     /// Folder for the report

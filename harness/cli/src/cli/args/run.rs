@@ -17,7 +17,7 @@ pub struct RunArgs {
     pub demand: Demand,
     #[command(flatten)]
     pub aim: Aim,
-    /// Use this engine instead of the scenario's; several with commas: redis,nats
+    /// Use this message queue instead of the scenario's [engine]; several with commas: redis,nats
     #[arg(long, value_name = "NAME", value_delimiter = ',')]
     pub engine: Vec<String>,
     /// Folder for records.jsonl, cases.jsonl, summary.csv, summary.md, junit.xml, report.html,

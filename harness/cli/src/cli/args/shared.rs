@@ -38,8 +38,8 @@ pub struct Demand {
 // The aimed search, in place of a key in the scenario.
 #[derive(clap::Args, Debug)]
 pub struct Aim {
-    /// Aim faults at the steps that runs reach, as `aimed = true` in [faults.swarm] does; they
-    /// replace any [[fault]]
+    /// Generate faults that are aimed at the steps that runs reach, instead of the scenario's
+    /// [[fault]] tables; the same as `aimed = true` in [faults.swarm]
     #[arg(long)]
     pub aimed: bool,
 }
@@ -89,7 +89,7 @@ pub struct OneRun {
     /// The seed; default: the first of the scenario
     #[arg(long, value_name = "N", value_parser = seed)]
     pub seed: Option<u64>,
-    /// The stratum of a stratified case, or the step of a stepped fault
+    /// For a fault with `at.strata` or `at.stepped_from`: the number of the instant to use
     #[arg(long, value_name = "N")]
     pub stratum: Option<u32>,
     #[command(flatten)]

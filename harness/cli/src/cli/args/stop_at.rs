@@ -5,7 +5,7 @@ use aftermath_systems::protocol::Nanos;
 
 #[derive(clap::Args, Debug)]
 pub struct StopAt {
-    /// Stop an application or a deterministic cluster at this time of --log and the faults, such as 2.5s, so that you
+    /// Stop an application or a deterministic cluster at this virtual time, as --log prints it (2.5s), so that you
     /// can inspect its disks and processes
     #[arg(long, value_name = "TIME", value_parser = instant, allow_hyphen_values = true)]
     #[arg(conflicts_with_all = ["log", "trace", "diagram", "stretch", "archive", "format"])]

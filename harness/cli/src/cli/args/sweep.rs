@@ -33,8 +33,8 @@ pub struct SweepArgs {
     #[arg(long = "first-faults", value_name = "KIND", value_delimiter = ',',
         value_parser = swept_faults())]
     pub first_faults: Vec<&'static str>,
-    /// Only this role or node of an application or a cluster; repeatable. Default: all roles but those that only
-    /// answer another role, as its database does
+    /// Only this role or node of an application or a cluster; repeatable. Default: all roles except servers that only
+    /// answer another role, such as a database
     #[arg(long = "role", value_name = "NAME")]
     pub roles: Vec<String>,
     /// Only the steps of an application or a cluster whose names contain this text; repeatable
@@ -43,7 +43,7 @@ pub struct SweepArgs {
     /// Also pause the node of an application or a cluster for this long at each step, so that it outlives its lease
     #[arg(long = "pause", value_name = "SPAN", value_parser = parse_duration)]
     pub pause_ns: Option<u64>,
-    /// Inject a fault at every occurrence of a program's step, and not only once on each path
+    /// Inject a fault at every occurrence of a program's step, and not only at a sample
     #[arg(long)]
     pub every_point: bool,
     /// Also inject the faults that are written in the scenario of an application or a cluster, in every run
@@ -54,8 +54,9 @@ pub struct SweepArgs {
     /// Also inject failures into the sources of a stream job
     #[arg(long)]
     pub sources: bool,
-    /// Duration of a failure; default: the `restart` of the node's role or else 1s, 300ms for a
-    /// service, and the detection time plus two redirects for a strategy
+    /// Duration of a failure. A real program is down for the `restart` of its role, or else 1s; its
+    /// pause lasts 60s, and its long faults at least 180s. The default is 300ms for a service, and
+    /// the detection time plus two redirects for a strategy
     #[arg(long = "for", value_name = "SPAN", value_parser = parse_duration)]
     pub for_ns: Option<u64>,
     /// Duration of the first of two failures; default: that of the second. Long ones find bugs in
@@ -70,14 +71,14 @@ pub struct SweepArgs {
     /// Maximum number of failure pairs, over all cases and strategies; default: 200000
     #[arg(long, value_name = "N", requires = "second", value_parser = at_least_one)]
     pub pairs: Option<NonZeroUsize>,
-    /// Maximum number of points per case, strategy and kind of failure, every kind first; default: all
+    /// Maximum number of points per case, strategy and kind of failure; each kind of point is tried once before any is repeated. Default: all
     #[arg(long, value_name = "N", conflicts_with = "second", value_parser = at_least_one)]
     pub limit: Option<NonZeroUsize>,
     /// Start no run with a fault after this time, for an application or a cluster: 90s, 10m, 2h; the
     /// same command resumes later
     #[arg(long, value_name = "TIME", value_parser = time_limit)]
     pub time_limit: Option<Duration>,
-    /// Start no such run after this much CPU time, which counts the tested programs too
+    /// Like --time-limit, but in CPU time, including that of the tested programs
     #[arg(long, value_name = "TIME", value_parser = time_limit)]
     pub cpu_limit: Option<Duration>,
     /// Stop the sweep of an application or a cluster after the first broken run
@@ -89,10 +90,10 @@ pub struct SweepArgs {
     /// Accept the findings of this sweep, and write them to the baseline
     #[arg(long, requires = "baseline", conflicts_with = "fail_fast")]
     pub bless: bool,
-    /// When the runs of an application skip the computing in the start of its programs; `auto`: if that saves time
+    /// Whether runs restore a snapshot of an application's startup instead of computing it again; auto does so if it saves time
     #[arg(long, value_enum, value_name = "WHEN", default_value_t = When::Auto)]
     pub skip_start: When,
-    /// Share of the runs that took a shortcut and are rerun from start to end to confirm their verdict
+    /// Of the runs that ended early or skipped the start, the share that is repeated in full to confirm their verdict
     #[arg(long, value_name = "SHARE", default_value = "1%", value_parser = parse_percent)]
     pub audit: u32,
     /// Parallel runs; default: the number of cores
@@ -115,10 +116,11 @@ pub struct SweepArgs {
 /// Below `aftermath sweep --help`.
 const AFTER_HELP: &str = "\
 For an application or a deterministic cluster, a run without faults lists the steps: the
-requests, inputs, changes of files and syncs. Each step then gets a crash, a lost reply if it has
-a reply, and a power loss if its node writes files. The likeliest runs come first. Each finding is
-printed at once, and gets a scenario in points/. After a limit or a kill, the same command resumes,
-unless the programs have changed. `aftermath report` merges the folders of shards.
+requests, inputs, changes of files and syncs. Each step then gets every fault that fits it, such
+as a crash, a power loss, a lost reply or SIGTERM. An application also gets overlapping inputs and
+faults that last for 180 s. The likeliest runs come first. Each finding is printed at once, and
+gets a scenario in points/. After a limit or a kill, the same command resumes, unless the programs
+have changed. `aftermath report` merges the folders of shards.
 
 For a strategy, a protocol point lies between any two effects of a handler on a machine that may
 fail: a replica of a protected operator, or a coordinator. At each point, one run crashes the
@@ -139,6 +141,8 @@ crashes the process and another cuts the power, in addition to the written fault
 from start to end, the report is that of `run`, and each broken run gets a scenario in points/.
 
 Examples:
+  aftermath init app
+  aftermath sweep shop.toml --case buggy --fail-fast
   aftermath sweep scenarios/sweep.toml --case window --limit 20
   aftermath sweep scenarios/sweep.toml --case window --limit 20 \\
       --strategy passive-standby --faults pause,storage-refuse,redelivery --all
@@ -147,9 +151,9 @@ Examples:
   aftermath sweep scenarios/sweep.toml --case window --second --pairs 50 \\
       --first-faults machine-loss --faults redelivery
 
-Exit codes: 0 no guarantee broken, 1 a guarantee broken, 2 wrong usage or invalid scenario,
-3 inconclusive, 4 nothing ran, 130 interrupted (finished runs are written), 101 a bug in
-aftermath: a run that ended early gets another verdict when it is run from start to end.";
+Exit codes: 0 every run that was made has held or is in the baseline, even if a limit left runs
+out; 1 broken; 2 wrong usage or invalid scenario; 3 inconclusive; 4 nothing ran; 101 a bug in
+aftermath; 130 interrupted (finished runs are written).";
 
 #[derive(Clone, Copy, Debug, clap::ValueEnum)]
 pub enum When {
