@@ -6,6 +6,7 @@ use aftermath_core::cluster::{ClusterSpec, Control};
 use aftermath_core::hosts::{Capabilities, Hosts, Request, Response, RunError};
 use aftermath_core::image::UsedImage;
 use aftermath_core::source_lines::{SourceLine, WantedCall};
+use aftermath_core::start::{StartRecording, StartScope};
 use aftermath_core::stopped::StopOutcome;
 use aftermath_core::workload::{Recorded, WorkloadPlan};
 use std::sync::Arc;
@@ -30,6 +31,31 @@ impl Hosts for SavedHosts {
         let Request::Workload(plan) = request else { return self.real.execute(request) };
         let question = Question::new("run", &self.spec, plan);
         self.answers.run(&question, || self.real.record(plan)).map(Response::Workload)
+    }
+
+    /// A saved run has no recording, so all later runs are then asked for as whole ones.
+    fn record_with_start(
+        &self,
+        plan: &WorkloadPlan,
+        scope: StartScope,
+    ) -> (Result<Recorded, RunError>, Result<StartRecording, String>) {
+        let mut recording = Err("the runs are saved ones".to_string());
+        let run = self.answers.run(&Question::new("run", &self.spec, plan), || {
+            let run;
+            (run, recording) = self.real.record_with_start(plan, scope);
+            run
+        });
+        (run, recording)
+    }
+
+    fn record_after_start(
+        &self,
+        plan: &WorkloadPlan,
+        start: &StartRecording,
+    ) -> Result<Recorded, String> {
+        let run = self.real.record_after_start(plan, start)?;
+        let saved = self.answers.run(&Question::new("run", &self.spec, plan), || Ok(run));
+        saved.map_err(|why| why.to_string())
     }
 
     fn record_reference(&self, plan: &WorkloadPlan) -> Result<Arc<Recorded>, RunError> {

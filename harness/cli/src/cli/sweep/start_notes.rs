@@ -66,7 +66,7 @@ fn jvm_advice(summaries: &[StartSummary], used: Duration) -> Option<String> {
     (share >= JVM_SHARE_MIN).then(|| {
         format!(
             "restarts of the JVM on {} took much of the CPU time; `-XX:TieredStopAtLevel=1` and a \
-             class archive (`-XX:SharedArchiveFile`) about halve them",
+             class archive (`-XX:SharedArchiveFile`) can halve them, or better",
             nodes.join(", ")
         )
     })
