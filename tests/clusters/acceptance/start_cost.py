@@ -19,32 +19,36 @@ EXAMPLES = ROOT / "scenarios/applications"
 FAULTS = "process-crash,lost-reply,lost-request"
 DJANGO = """
 here = {here}
-vars.DJANGO_SETTINGS_MODULE = "shop.settings"
+vars.DJANGO_SETTINGS_MODULE = "local_settings"
+vars.PYTHONPATH = {path}
 vars.SECRET_KEY = "only-for-development"
 vars.DB_PASSWORD = ""
 vars.STRIPE_API_KEY = "sk_test_onlyfordevelopment"
 vars.IDEMPOTENT = "yes"
 servers.redis = "redis"
-servers.db.use = "postgres"
-servers.db.schema = "create role shop login; create database shop owner shop"
+servers.db = "postgres"
 
 [[nodes]]
 role = "migrate"
 once = true
-start = 'PYTHONPATH=$HERE exec {python} -m django migrate'
+start = 'exec {python} -m django migrate'
 
 [[nodes]]
 role = "web"
 after = ["migrate"]
-start = 'PYTHONPATH=$HERE exec {python} -m gunicorn --bind 0.0.0.0:8000 shop.wsgi'
+start = 'exec {python} -m gunicorn --bind 0.0.0.0:8000 shop.wsgi'
 
 [[nodes]]
 role = "worker"
 after = ["migrate"]
-start = 'PYTHONPATH=$HERE exec {python} -m celery --app shop.tasks worker --concurrency 1'
+start = 'exec {python} -m celery --app shop.tasks worker --concurrency 1'
 ready = "sleep 3"
 
 {by_hand}
+"""
+SETTINGS = """
+from shop.settings import *
+DATABASES["default"].update(NAME="app", USER="postgres")
 """
 
 
@@ -56,8 +60,10 @@ def django_shop():
     install = [python, "-m", "pip", "install", "--quiet", "packaging", "-r", shop / "requirements.txt"]
     subprocess.run(install, check=True)
     by_hand = (shop / "by-hand.toml.in").read_text()
+    (python.parents[1] / "local_settings.py").write_text(SETTINGS)
+    here, path = json.dumps(str(shop)), json.dumps(f"{shop}:{python.parents[1]}")
     file = OUT / "django.toml"
-    file.write_text(DJANGO.format(here=json.dumps(str(shop)), python=python, by_hand=by_hand))
+    file.write_text(DJANGO.format(here=here, path=path, python=python, by_hand=by_hand))
     return file
 
 
