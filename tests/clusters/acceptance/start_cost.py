@@ -3,6 +3,7 @@
 Each sweep makes one run at a time, and a third of its runs restart a node, as in a default sweep.
 The first two runs of a sweep that skips also record and audit the start, so they are listed apart."""
 
+import itertools
 import json
 import os
 import shutil
@@ -83,22 +84,25 @@ def sweep(name, arguments, when):
     """Returns the CPU seconds and the record of each run with a fault, and the peak of the memory."""
     out = OUT / f"{name}, {when}"
     shutil.rmtree(out, ignore_errors=True)
-    options = ["--faults", FAULTS, "--limit", "4", "--jobs", "1", "--skip-start", when, "--out", out]
+    # No timer has such a step, so the sweep makes no further runs to survey one.
+    options = ["--faults", FAULTS, "--step", "db1", "--limit", "4", "--jobs", "1"]
+    command = [AFTERMATH, "sweep", *arguments, *options, "--skip-start", when, "--out", out]
     idle_mb = peak_mb = used_mb()
-    # The journal begins before the first run with a fault, and gets a line at the end of each.
-    journal, marks_s = out / "sweep.journal", []
+    # The CPU time so far, whenever a run has written its record. The first run has no fault.
+    marks_s = {}
     with (OUT / f"{name}, {when}.txt").open("w") as log:
-        process = subprocess.Popen([AFTERMATH, "sweep", *arguments, *options], stdout=log, stderr=log)
+        process = subprocess.Popen(command, stdout=log, stderr=log)
         while process.poll() is None:
-            if journal.exists() and journal.read_bytes().count(b'{"Run"') >= len(marks_s):
-                marks_s.append(cpu_s_of(process))
+            for file in out.glob("runs/*/*/*/record.json"):
+                marks_s.setdefault(file, cpu_s_of(process))
             peak_mb = max(peak_mb, used_mb())
-            time.sleep(0.02)
+            time.sleep(0.05)
     assert process.returncode == 0, f"{out}: exit code {process.returncode}"
-    lines = map(json.loads, journal.read_text().splitlines())
-    records = [line["Run"]["record"] for line in lines if "Run" in line]
-    costs_s = [end - start for start, end in zip(marks_s, marks_s[1:], strict=False)]
-    return list(zip(costs_s, records, strict=False)), peak_mb - idle_mb
+    runs = [
+        (marks_s[file] - marks_s[previous], json.loads(file.read_text()))
+        for previous, file in itertools.pairwise(marks_s)
+    ]
+    return runs, peak_mb - idle_mb
 
 
 def mean_s(runs):
@@ -116,10 +120,12 @@ def compare(name, arguments, aim):
     # The eleventh run is audited too.
     whole, skipping = whole[:10], skipping[:10]
     hashes = [[record["trace_hash"] for _, record in runs] for runs in (whole, skipping)]
-    assert hashes[0] == hashes[1], f"{name}: the runs differ"
+    assert len(whole) == 10 and hashes[0] == hashes[1], f"{name}: the runs differ"
     whole_s, skipping_s = mean_s(whole[2:]), mean_s(skipping[2:])
     extra_s = sum(cost_s for cost_s, _ in skipping[:2]) - sum(cost_s for cost_s, _ in whole[:2])
     print(f"{name}: a whole run takes {whole_s:.1f} CPU s, and one that skips {skipping_s:.1f}")
+    for label, runs in [("whole", whole), ("skipping", skipping)]:
+        print(f"{name}, {label}:", " ".join(f"{cost_s:.1f}" for cost_s, _ in runs))
     print(f"{name}: recording and the first audit take {extra_s:.1f} CPU s more")
     print(f"{name}: the peak of the memory is {whole_mb:.0f} MB, and {skipping_mb:.0f} with skipping")
     print_figure(f"{name}, skipping / whole", skipping_s / whole_s, f"<= {aim}")
