@@ -38,6 +38,7 @@ fn verdicts(project: &Project) -> Vec<(String, Status)> {
 }
 
 /// Starts a sweep, and returns when its first run with a fault has ended, with the recording.
+#[allow(clippy::disallowed_methods, reason = "it waits for a real process")]
 fn sweep_until_recorded(project: &Project) -> (Child, PathBuf) {
     let child = project.command(PROGRAM).args(SWEEP).args(ALWAYS).spawn().unwrap();
     let journal = project.folder.at("aftermath-out/sweep.journal");

@@ -17,7 +17,7 @@ from http.server import BaseHTTPRequestHandler, HTTPServer
 from queue import Queue
 
 # A test overwrites this text in the recording. No file of the program has it.
-MARKER = "-".join(["remembered", "value", "1"])
+MARKER = "REMEMBERED-VALUE-1".lower()
 
 libc = ctypes.CDLL(None)
 
