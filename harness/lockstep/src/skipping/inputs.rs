@@ -151,13 +151,13 @@ fn reads_of(call: &Call) -> Option<Vec<Reads>> {
         SYS_splice | SYS_copy_file_range => vec![Position(0), Struct(1, 8), Position(2), Struct(3, 8)],
         SYS_signalfd | SYS_signalfd4 => vec![Struct(1, 8)],
         SYS_fcntl => match call.int(1) {
-            F_DUPFD | F_DUPFD_CLOEXEC | F_SETFD | F_SETFL | F_SETPIPE_SZ | F_ADD_SEALS => vec![],
+            F_DUPFD | F_DUPFD_CLOEXEC | F_SETFD | F_SETFL | F_SETOWN | F_SETPIPE_SZ | F_ADD_SEALS => vec![],
             F_GETLK | F_SETLK | F_OFD_GETLK | F_OFD_SETLK => vec![Struct(2, size_of::<flock>()), Position(0)],
             _ => return None,
         },
         SYS_ioctl => match c_ulong::from(call.uint(1)) {
             FIOCLEX | FIONCLEX | FIONREAD => vec![],
-            FIONBIO => vec![Struct(2, 4)],
+            FIONBIO | FIOASYNC => vec![Struct(2, 4)],
             _ => return None,
         },
 
