@@ -92,8 +92,10 @@ pub use aftermath_interpose::trace::step::refused_calls;
 pub use aftermath_service::network::{Network, Unsent};
 pub use delay::{Delay, StallOrder};
 pub use inspector::{Caller, FIRST_HOOK_FD, Inspector, InspectorOrder};
-pub use skipping::{StartOrder, StartOutcome};
-pub use supervisor::{Answer, Ending, Event, Extent, Host, HostProcess, Reaction, Supervisor};
+pub use supervisor::{
+    Answer, Ending, Event, Extent, Host, HostProcess, Reaction, StartOrder, StartOutcome,
+    Supervisor,
+};
 pub use tap::Transfer;
 
 use std::io;

@@ -2,7 +2,6 @@
 
 use crate::call::{Call, Failure, MICROSECOND, MILLISECOND, Outcome, Result, SECOND};
 use crate::cores;
-use crate::skipping::Skipping;
 use crate::supervisor::Ending;
 use crate::time::Deadline;
 use crate::watchers::lock;
@@ -33,10 +32,8 @@ impl World {
         let mut last = self.first;
         let mut end = i64::MAX;
         let counter_trap = CounterTrap::install();
-        while self.status.is_none() && self.time.now < end {
-            if self.skipping.as_ref().is_some_and(Skipping::has_differed) {
-                break;
-            }
+        self.begin_skipping();
+        while self.status.is_none() && self.time.now < end && !self.has_replay_failed() {
             self.stop_if_due();
             self.obey_inspector()?;
             if self.supervisor.inspector().is_some_and(|inspector| inspector.is_done()) {
@@ -74,8 +71,8 @@ impl World {
         }
         let usage = std::mem::take(&mut self.accounts).into_usage(self.time.now);
         self.end_all_processes()?;
+        let start = self.finish_skipping();
         let notes = self.notes.into_sentences();
-        let start = self.skipping.map(Skipping::into_outcome);
         let (calls, refusal) = (self.calls, self.refusal);
         Ok(Ending { hash, calls, refusal, notes, has_succeeded, usage, start })
     }

@@ -2,14 +2,16 @@
 
 use crate::delay::{Delay, StallOrder};
 use crate::inspector::Inspector;
-use crate::skipping::{StartOrder, StartOutcome};
 use crate::tap::Transfer;
 use aftermath_core::computing::Usage;
 use aftermath_core::dependencies::MachineChange;
 use aftermath_core::finding::Access;
 use aftermath_core::points::FileChange;
+use aftermath_core::start::StartCost;
 use aftermath_interpose::trace::{Begun, Clock, Cut, SyncCall};
 use aftermath_service::network::Network;
+use std::collections::BTreeSet;
+use std::fs::File;
 use std::io;
 use std::net::Ipv4Addr;
 use std::path::{Path, PathBuf};
@@ -115,6 +117,20 @@ pub trait Supervisor {
     /// traced.
     fn stay_stopped(&mut self, processes: io::Result<Vec<HostProcess>>) -> !;
 }
+
+/// What a run is to do with the start of its programs.
+pub struct StartOrder {
+    /// A run that records needs an empty file.
+    pub file: File,
+    pub is_replay: bool,
+    /// The hosts whose programs are recorded.
+    pub hosts: BTreeSet<usize>,
+    /// A real date, in ns, before which no file of this run existed.
+    pub files_since_ns: i64,
+}
+
+/// What has become of a [`StartOrder`]: the cost of the recorded start, or why it has failed.
+pub type StartOutcome = Result<StartCost, String>;
 
 /// The syncs that the supervisor has begun for a blocked call.
 #[derive(Clone)]

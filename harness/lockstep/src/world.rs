@@ -7,7 +7,6 @@ use crate::changes::Changes;
 use crate::file::{Inode, PassedSocket};
 use crate::notes::Notes;
 use crate::procfs;
-use crate::skipping::Skipping;
 use crate::stalls::Stalls;
 use crate::stream::Streams;
 use crate::supervisor::{Host, Supervisor};
@@ -21,6 +20,7 @@ use aftermath_core::seed::{Draw, Seed};
 use aftermath_interpose::trace::Clock;
 use aftermath_interpose::trace::step::{self, Loader, Tracee};
 use aftermath_service::network::Network;
+use std::any::Any;
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::process::Command;
@@ -74,7 +74,8 @@ pub struct World {
     pub calls: u64,
     pub refusal: Option<String>,
     pub notes: Notes,
-    pub skipping: Option<Skipping>,
+    /// Set in a run that records or replays its start. Only `skipping/` knows its type.
+    pub skipping: Option<Box<dyn Any>>,
     serial: u64,
 }
 
@@ -83,7 +84,7 @@ impl World {
         command: &mut Command,
         hosts: Vec<Host>,
         seed: u64,
-        mut supervisor: Box<dyn Supervisor>,
+        supervisor: Box<dyn Supervisor>,
         metering: Metering,
     ) -> io::Result<World> {
         let seed = Seed(seed);
@@ -93,7 +94,7 @@ impl World {
             time: Time { now, clocks: vec![Clock::default(); hosts.len()] },
             activity: Activity::new(hosts.len()),
             hosts,
-            skipping: supervisor.start_order().map(Skipping::begin),
+            skipping: None,
             supervisor,
             threads: BTreeMap::new(),
             processes: BTreeMap::new(),

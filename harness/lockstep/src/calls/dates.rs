@@ -7,7 +7,6 @@ use crate::call::{
     Call, MICROSECOND, MILLISECOND, NANOSECOND, Outcome, Result, SECOND, time_words,
 };
 use crate::file::Inode;
-use crate::skipping::StatBuffer;
 use crate::time::{START_NS, real_date};
 use crate::world::World;
 use aftermath_interpose::trace::arch::calls::*;
@@ -58,7 +57,7 @@ impl World {
             set_date_at(&mut words, field, date);
         }
         call.write_words(statbuf, &words)?;
-        self.show_inode(call, StatBuffer::Stat(statbuf), (inode, mode, changed_ns))?;
+        self.show_inode(call, statbuf, (inode, mode, changed_ns))?;
         self.show_owner(call, statbuf + layouts::stat::OWNER as u64)?;
         Ok(Outcome::Unscheduled(0))
     }
@@ -100,7 +99,7 @@ impl World {
         }
         set_date_at(&mut words, BTIME, START_DATE);
         call.write_words(statxbuf, &words)?;
-        self.show_inode(call, StatBuffer::Statx(statxbuf), (inode, mode, changed_ns))?;
+        self.show_inode(call, statxbuf, (inode, mode, changed_ns))?;
         self.show_owner(call, statxbuf + OWNER_BYTE)?;
         Ok(Outcome::Unscheduled(0))
     }

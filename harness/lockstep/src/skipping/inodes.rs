@@ -5,6 +5,7 @@
 //! replay repeats each `stat` of such a file, and learns which number stands for which.
 
 use super::format::Event;
+use super::state_in;
 use crate::call::{Call, Result};
 use crate::file::Inode;
 use crate::world::World;
@@ -21,7 +22,7 @@ const SPARE_DEVICE: u32 = 1 << 19;
 
 /// The address of the result of a call, by its layout.
 #[derive(Clone, Copy)]
-pub enum StatBuffer {
+enum StatBuffer {
     Stat(u64),
     Statx(u64),
 }
@@ -132,14 +133,18 @@ impl StatBuffer {
 }
 
 impl World {
-    /// Takes a `stat` that has described a file with this mode and real date of change.
+    /// Takes a `stat` that has described a file at an address, with this mode and real date of change.
     pub fn show_inode(
         &mut self,
         call: &Call,
-        buffer: StatBuffer,
+        address: u64,
         (inode, mode, changed_ns): (Inode, mode_t, i64),
     ) -> Result<()> {
-        let Some(skipping) = &mut self.skipping else { return Ok(()) };
+        let Some(skipping) = state_in(&mut self.skipping) else { return Ok(()) };
+        let buffer = match call.number {
+            libc::SYS_statx => StatBuffer::Statx(address),
+            _ => StatBuffer::Stat(address),
+        };
         let (tape, inodes) = (&skipping.tape, &mut skipping.inodes);
         if !tape.has(call.thread) {
             let shown = inodes.shown(inode);

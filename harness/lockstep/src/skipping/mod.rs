@@ -49,34 +49,21 @@ mod shared;
 mod tape;
 
 use crate::call::{Call, Failure, Result};
+use crate::supervisor::{StartOrder, StartOutcome};
 use crate::thread::Origin;
 use crate::world::World;
 use aftermath_core::start::StartCost;
 use aftermath_interpose::trace::step::{Stop, Tracee, set_memory_proxy};
 use format::{EndState, RecordingFile};
-pub use inodes::StatBuffer;
+use std::any::Any;
 use std::collections::BTreeSet;
-use std::fs::{self, File};
+use std::fs;
 use std::os::unix::fs::MetadataExt;
 use std::rc::Rc;
 use tape::Tape;
 
-/// What a run is to do with the start of its programs.
-pub struct StartOrder {
-    /// A run that records needs an empty file.
-    pub file: File,
-    pub is_replay: bool,
-    /// The hosts whose programs are recorded.
-    pub hosts: BTreeSet<usize>,
-    /// A real date, in ns, before which no file of this run existed.
-    pub files_since_ns: i64,
-}
-
-/// What has become of a [`StartOrder`]: the cost of the recorded start, or why it has failed.
-pub type StartOutcome = std::result::Result<StartCost, String>;
-
 /// The state of a recording or a replay.
-pub struct Skipping {
+struct Skipping {
     file: RecordingFile,
     hosts: BTreeSet<usize>,
     tape: Rc<Tape>,
@@ -92,7 +79,7 @@ pub struct Skipping {
 }
 
 impl Skipping {
-    pub fn begin(order: StartOrder) -> Skipping {
+    fn begin(order: StartOrder) -> Skipping {
         let StartOrder { file, is_replay, hosts, files_since_ns } = order;
         let file = RecordingFile::new(file);
         let tape = Rc::new(Tape::new(is_replay));
@@ -121,22 +108,39 @@ impl Skipping {
             cost: None,
         }
     }
+}
 
-    /// Whether a replay has failed. The memory of its programs is then wrong, and the run must end.
-    pub fn has_differed(&self) -> bool {
-        self.tape.is_replay && self.tape.failure().is_some()
-    }
+fn state_of(world: &World) -> Option<&Skipping> {
+    world.skipping.as_ref()?.downcast_ref()
+}
 
-    pub fn into_outcome(self) -> StartOutcome {
-        set_memory_proxy(None);
-        match self.tape.failure() {
-            Some(why) => Err(why),
-            None => self.cost.ok_or_else(|| "the programs did not start".to_string()),
-        }
-    }
+/// It takes only the field, so that the rest of the world stays accessible.
+fn state_in(field: &mut Option<Box<dyn Any>>) -> Option<&mut Skipping> {
+    field.as_mut()?.downcast_mut()
 }
 
 impl World {
+    /// Begins to record or replay the start, if the supervisor asks for that.
+    pub fn begin_skipping(&mut self) {
+        self.skipping =
+            self.supervisor.start_order().map(|order| Box::new(Skipping::begin(order)) as _);
+    }
+
+    /// Whether a replay has failed. The memory of its programs is then wrong, and the run must end.
+    pub fn has_replay_failed(&self) -> bool {
+        state_of(self).is_some_and(|it| it.tape.is_replay && it.tape.failure().is_some())
+    }
+
+    /// At the end of the run, says what has become of the supervisor's order.
+    pub fn finish_skipping(&mut self) -> Option<StartOutcome> {
+        let skipping = state_in(&mut self.skipping)?;
+        set_memory_proxy(None);
+        Some(match skipping.tape.failure() {
+            Some(why) => Err(why),
+            None => skipping.cost.take().ok_or_else(|| "the programs did not start".to_string()),
+        })
+    }
+
     /// Works like [`World::advance`] for any thread, and records or replays that if it must.
     pub fn advance_on_tape(&mut self, id: Tracee, signal: i32) -> Result<Option<Stop>> {
         if self.is_replayed(id) {
@@ -163,7 +167,7 @@ impl World {
 
     /// Records or compares the result of such a call.
     pub fn after_kernel_call(&mut self, call: &Call, result: i64) {
-        if let Some(skipping) = &self.skipping
+        if let Some(skipping) = state_of(self)
             && skipping.tape.has(call.thread)
         {
             skipping.tape.pass_result(call.number, result);
@@ -173,7 +177,7 @@ impl World {
     /// Takes a new thread, which is on the tape if the thread that has created it is.
     pub fn add_to_tape(&mut self, parent: Tracee, child: Tracee) -> Result<()> {
         let [parent_process, process] = [parent, child].map(|id| self.threads[&id].process);
-        let Some(skipping) = self.skipping.as_mut().filter(|it| it.tape.has(parent)) else {
+        let Some(skipping) = state_in(&mut self.skipping).filter(|it| it.tape.has(parent)) else {
             return Ok(());
         };
         skipping.tape.set_member(child, true);
@@ -190,7 +194,7 @@ impl World {
     /// tape, because they read the plan of their run.
     pub fn add_program_to_tape(&mut self, id: Tracee) {
         let process = &self.processes[&id];
-        let Some(skipping) = self.skipping.as_mut().filter(|it| it.tape.is_running()) else {
+        let Some(skipping) = state_in(&mut self.skipping).filter(|it| it.tape.is_running()) else {
             return;
         };
         let identity = |path: String| fs::metadata(path).map(|it| (it.dev(), it.ino())).ok();
@@ -209,14 +213,14 @@ impl World {
 
     /// Takes a thread that has ended.
     pub fn remove_from_tape(&mut self, id: Tracee) {
-        if let Some(skipping) = &self.skipping {
+        if let Some(skipping) = state_of(self) {
             skipping.tape.set_member(id, false);
         }
     }
 
     /// Saves or loads the state of the programs, which run as always from now on.
     pub fn end_start(&mut self) {
-        let Some(tape) = self.skipping.as_ref().map(|it| Rc::clone(&it.tape)) else { return };
+        let Some(tape) = state_of(self).map(|it| Rc::clone(&it.tape)) else { return };
         if !tape.is_running() {
             return;
         }
@@ -230,15 +234,15 @@ impl World {
     }
 
     pub fn is_recorded(&self, id: Tracee) -> bool {
-        self.skipping.as_ref().is_some_and(|it| !it.tape.is_replay && it.tape.has(id))
+        state_of(self).is_some_and(|it| !it.tape.is_replay && it.tape.has(id))
     }
 
     fn is_replayed(&self, id: Tracee) -> bool {
-        self.skipping.as_ref().is_some_and(|it| it.tape.is_replay && it.tape.has(id))
+        state_of(self).is_some_and(|it| it.tape.is_replay && it.tape.has(id))
     }
 
     fn skipping(&mut self) -> &mut Skipping {
-        self.skipping.as_mut().expect("only a run with a tape has threads on it")
+        state_in(&mut self.skipping).expect("only a run with a tape has threads on it")
     }
 
     fn end_replay_if_refused<T>(&mut self, result: Result<T>) -> Result<T> {
