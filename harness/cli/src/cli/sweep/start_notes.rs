@@ -71,3 +71,19 @@ fn jvm_advice(summaries: &[StartSummary], used: Duration) -> Option<String> {
         )
     })
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_jvm_gets_advice_only_if_its_own_restarts_are_costly() {
+        let mut summary = StartSummary { cost: Some(Default::default()), ..Default::default() };
+        summary.cost.as_mut().unwrap().of_jvms_ns.insert("api1".into(), 10_000_000_000);
+        summary.restarts.extend([("api1".to_string(), 4), ("worker1".to_string(), 100)]);
+        let advice =
+            |used_s| jvm_advice(std::slice::from_ref(&summary), Duration::from_secs(used_s));
+        assert!(advice(100).unwrap().contains("the JVM on api1 took"));
+        assert_eq!(advice(200), None);
+    }
+}
