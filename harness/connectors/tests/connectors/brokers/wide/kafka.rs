@@ -104,9 +104,9 @@ for codec in 'gzip', 'snappy', 'lz4', 'zstd':
 
 fn reads_more_than_one_fetch_returns(kafka: &mut dyn Connector, python: &mut Python) {
     python.run("for _ in range(3): write(java, 'large', 'x' * 600_000)");
-    assert_eq!(kafka.read(&topic("large")).unwrap().len(), 4);
+    assert_eq!(kafka.read(&topic("large")).unwrap().len(), 3);
     python.run(
-        "for done in admin.delete_records([TopicPartition('large', 0, 3)]).values(): done.result()",
+        "for done in admin.delete_records([TopicPartition('large', 0, 2)]).values(): done.result()",
     );
     assert_eq!(kafka.read(&topic("large")).unwrap().len(), 1);
 }
