@@ -33,7 +33,7 @@ pub enum What {
     Operators,
     /// Kinds of faults, with their settings
     Faults,
-    /// The measured numbers that [expect], budgets, searches and axes can name
+    /// Measured numbers for [expect], budgets, searches and axes
     Quantities,
     /// Predictions that [expect] can compare with
     Formulas,
