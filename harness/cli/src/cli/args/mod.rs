@@ -105,7 +105,7 @@ Examples:
                                           record a baseline for CI
   aftermath init service --out relay      a tokio service with its `cargo test`
   aftermath init app                      a small shop with three bugs
-  aftermath sweep shop.toml               crash it at every step
+  aftermath sweep shop.toml --fail-fast   find the first of them; exit code 1
   aftermath compare expected.csv observed.csv
                                           check the outputs of any system
   aftermath history kv.edn --model kv     check a history, such as Jepsen's

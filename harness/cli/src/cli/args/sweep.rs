@@ -142,7 +142,7 @@ from start to end, the report is that of `run`, and each broken run gets a scena
 
 Examples:
   aftermath init app
-  aftermath sweep shop.toml --case buggy --fail-fast
+  aftermath sweep shop.toml --case buggy --fail-fast    exit code 1
   aftermath sweep scenarios/sweep.toml --case window --limit 20
   aftermath sweep scenarios/sweep.toml --case window --limit 20 \\
       --strategy passive-standby --faults pause,storage-refuse,redelivery --all
