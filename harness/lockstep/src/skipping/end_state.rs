@@ -43,7 +43,8 @@ impl World {
 
     pub(super) fn load_end_state(&mut self) -> Result<StartCost> {
         let state = self.skipping().end_state.take();
-        let Some(state) = state.filter(|_| self.skipping().tape.take().is_none()) else {
+        let unplayed = self.skipping().tape.take();
+        let (Some(state), None) = (state, unplayed) else {
             return give_up("the start ended earlier");
         };
         let living = self.processes_on_tape();

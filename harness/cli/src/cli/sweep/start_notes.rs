@@ -43,7 +43,9 @@ fn notes(summary: &StartSummary, was_asked: bool) -> Vec<String> {
         notes.push(format!("{skipped} {runs} skipped the start; whole runs confirmed {confirmed}"));
     }
     // Without a recording, it is not known whether skipping would have paid.
-    if let Some(why) = obstacle.as_ref().filter(|_| was_asked || cost.is_some()) {
+    if let Some(why) = obstacle
+        && (was_asked || cost.is_some())
+    {
         let subject = if *skipped > 0 { "some runs" } else { "the runs" };
         notes.push(format!("{subject} could not skip the start: {why}"));
     }
