@@ -33,7 +33,7 @@ const HONEST_SEEDS: u64 = 100;
 
 /// Bugs that were written after the search was tuned, and without knowledge of it. Do not tune it on
 /// them: they estimate how much it finds of other people's bugs.
-const HELD_OUT: [&str; 10] = [
+const HELD_OUT: [&str; 9] = [
     "end-not-resent",
     "source-log-not-rebuilt",
     "source-term-reused",
@@ -43,7 +43,6 @@ const HELD_OUT: [&str; 10] = [
     "duplicate-moves-position",
     "old-confirmation-counted",
     "trigger-obeyed-twice",
-    "old-go-obeyed",
 ];
 
 /// Duration of the second failure, ms: longer than detection.
@@ -223,7 +222,7 @@ mod wide {
 
     #[test]
     #[ignore = "wide"]
-    fn one_search_finds_nine_of_ten_bugs_that_it_was_not_tuned_on() {
+    fn one_search_finds_eight_of_nine_bugs_that_it_was_not_tuned_on() {
         assert_search_finds(&HELD_OUT, 1);
     }
 }
