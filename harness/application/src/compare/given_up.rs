@@ -15,7 +15,7 @@ use super::comparison::{OutputDiff, RunComparison};
 use crate::expect::expectation::ExpectedOutputs;
 use crate::guesses::NameGuess;
 use crate::plan::references::final_rows;
-use crate::rows::differences::{RowDifferences, size};
+use crate::rows::differences::{RowDifferences, differing_columns, size};
 use crate::rows::mentions::InputMentions;
 use crate::rows::state::{OutputState, RowsByKey};
 use crate::rows::wording;
@@ -23,7 +23,7 @@ use aftermath_core::application::cells::is_beside;
 use aftermath_core::application::{Application, Channel, Row, Source, View};
 use aftermath_core::servers::Holdings;
 use aftermath_core::workload::Recorded;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// Each input costs a reference run, so with more than these only ids can tell which were given up.
 const TRIED_INPUTS_MAX: usize = 32;
@@ -203,6 +203,23 @@ impl RowsOfInputs<'_> {
         size(self.with).saturating_sub(size(self.without))
     }
 
+    /// For each row without a key that those inputs change, such as a sum, the row that they make of it
+    /// and the row itself.
+    fn shared_rows(&self, view: &View) -> BTreeMap<&Row, &Row> {
+        let mut changed = Vec::from_iter(self.with.keys().filter(|it| self.copies_of(it) > 0));
+        let mut shared = BTreeMap::new();
+        for before in self.without.keys() {
+            let distance = |place: &usize| differing_columns(changed[*place], before).len();
+            if view.is_keyless(before)
+                && !self.with.contains_key(before)
+                && let Some(place) = (0..changed.len()).min_by_key(distance)
+            {
+                shared.insert(changed.remove(place), before);
+            }
+        }
+        shared
+    }
+
     /// A row of their own may be missing or in any state. A row that they share with other inputs, such
     /// as a sum, may be as it is without them. Returns a doubt if a row of their own has an [`excess`].
     fn take(&self, view: &View, found: &mut RowDifferences) -> Option<String> {
@@ -219,24 +236,34 @@ impl RowsOfInputs<'_> {
         let is_as_without =
             |row: &Row| self.without.get(&view.key_of(row)).is_some_and(|rows| rows.contains(row));
         let mut taken: Vec<Row> = Vec::new();
+        let shared = self.shared_rows(view);
         found.lost.retain(|key| {
+            if let Some(before) = shared.get(key) {
+                return !found.unexpected.contains(before);
+            }
             let is_theirs = taken.iter().filter(|it| *it == key).count() < self.copies_of(key);
             taken.extend(is_theirs.then(|| key.clone()));
             !is_theirs
         });
         // Without a key, a row in a failed state is one lost and one unexpected row.
-        let mut in_other_state = self.added().min(taken.len() as u64);
+        let mut in_other_state = taken.len();
+        let mut unchanged = Vec::new();
         found.unexpected.retain(|row| {
+            if is_as_without(row) {
+                unchanged.push(view.key_of(row));
+                return false;
+            }
             let is_theirs = view.is_keyless(row) && in_other_state > 0;
-            if is_theirs && !is_as_without(row) {
+            if is_theirs {
                 in_other_state -= 1;
                 let equal_cells = |it: &&Row| {
                     it.iter().filter(|(column, text)| row.get(*column) == Some(text)).count()
                 };
                 note(taken.iter().max_by_key(equal_cells).and_then(|it| excess(row, it)));
             }
-            !is_theirs && !is_as_without(row)
+            !is_theirs
         });
+        taken.extend(unchanged);
         found.wrong.retain(|wrong| {
             let is_own = self.added() > 0 && self.copies_of(&view.key_of(&wrong.expected)) > 0;
             let is_theirs = is_own || is_as_without(&wrong.observed);

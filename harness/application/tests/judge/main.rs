@@ -2,6 +2,7 @@
 
 mod cases;
 mod generated_values;
+mod given_up;
 mod model;
 mod outputs;
 mod stated_rows;
