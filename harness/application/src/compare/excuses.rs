@@ -68,9 +68,14 @@ impl DifferenceExcuses<'_> {
             self.excuse_login(number, compared)?;
             if let Some(link) = compared.differences.doubtful_link.take() {
                 let column = wording::column(&link.slot.column);
+                let condition = if link.is_measure {
+                    "a fault may renew that value"
+                } else {
+                    "that is the id of an attempt, or no link at all"
+                };
                 compared.doubt.get_or_insert(format!(
-                    "has a row whose {}, which is harmless only if that is the id of an attempt, or \
-                     no link at all; if so, write ignore = [\"{column}\"]",
+                    "has a row whose {}, which is harmless only if {condition}; if so, write \
+                     ignore = [\"{column}\"]",
                     link.text
                 ));
             }

@@ -15,6 +15,7 @@
 use super::copies::PossibleCopies;
 use crate::expect::links::{
     ValueLink, colliding_times, joined_links, lost_updates, moved_times, outgrown_numbers,
+    replaced_value,
 };
 use crate::expect::shape::OutputShape;
 use crate::rows::differences::{BrokenLink, RowDifferences, size};
@@ -216,6 +217,7 @@ impl ReferenceSearch<'_> {
         for slot in &self.shape.steady_updates {
             if !self.outputs[slot.output].claims.guarantee().gap && has_right_rows(slot.output) {
                 broken.extend(lost_updates(slot, self.observed, right));
+                doubtful = doubtful.or_else(|| replaced_value(slot, self.observed, right));
             }
         }
         for slot in right.numbers.keys() {

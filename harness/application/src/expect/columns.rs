@@ -4,6 +4,7 @@
 //! | in those runs, a column has | it is |
 //! |---|---|
 //! | the same values in the same rows | compared as it is |
+//! | another id or number in its name | merged with the columns that differ from it only in those |
 //! | lists that differ, with equally many elements | unfolded into rows, whose columns follow these rules |
 //! | other times, ids or numbers, and is otherwise the same | compared under a mask that hides only those |
 //! | the same words in another order | compared by its words |
@@ -14,7 +15,7 @@ use crate::rows::wording;
 use aftermath_core::application::cells::is_beside;
 use aftermath_core::application::lists::{INHERITED, elements, is_within};
 use aftermath_core::application::masks::{ANY, Mask, is_base64};
-use aftermath_core::application::{Compare, Output, Row, View, counted, sum};
+use aftermath_core::application::{Compare, Output, Row, View, counted, masked_name, sum};
 use aftermath_core::claims::Claims;
 use std::collections::BTreeSet;
 
@@ -35,7 +36,7 @@ pub fn stable_view(written: &View, runs: &[&[Row]]) -> Result<View, String> {
             wording::columns(all.iter().filter(|column| written.shows(column)))
         ));
     }
-    let mut view = with_lists(written, runs);
+    let mut view = with_lists(&with_merged_columns(written, runs), runs);
     let mut tables = tables_of(&view, runs);
     if let Some(other) = tables.iter().find(|table| table.len() != tables[0].len()) {
         return Err(format!(
@@ -66,6 +67,42 @@ pub fn stable_view(written: &View, runs: &[&[Row]]) -> Result<View, String> {
     }
     check_key(&view, &view.reduce(runs[0]))?;
     Ok(view)
+}
+
+/// Merges the columns whose names have generated values.
+fn with_merged_columns(written: &View, runs: &[&[Row]]) -> View {
+    let mut view = written.clone();
+    for column in own_columns(written, runs).into_iter().flatten() {
+        let masked = masked_name(&column);
+        if masked != column {
+            view.merged.insert(masked);
+        }
+    }
+    view
+}
+
+/// For each run, the compared columns that some other run lacks.
+fn own_columns(view: &View, runs: &[&[Row]]) -> Vec<ColumnNames> {
+    let each = Vec::from_iter(runs.iter().map(|rows| columns_of(view.reduce(rows).iter())));
+    let is_own = |column: &&String| each.iter().any(|other| !other.contains(*column));
+    each.iter().map(|columns| columns.iter().filter(is_own).cloned().collect()).collect()
+}
+
+/// Checks that no data lies under names that differ from run to run, and that `view` could not merge.
+///
+/// # Errors
+/// Returns those names, and what to write. The text follows the output's name.
+pub fn check_names(written: &View, view: &View, runs: &[&[Row]]) -> Result<(), String> {
+    let unmasked = View { left_out: written.left_out.clone(), ..view.clone() };
+    let own = own_columns(&unmasked, runs);
+    if own.iter().any(ColumnNames::is_empty) {
+        return Ok(());
+    }
+    Err(format!(
+        "has fields with other names in each run without faults, such as {}, so their loss could not \
+         be detected; `ignore` the field that contains them, or read them as rows",
+        wording::columns(own[0].iter().take(1))
+    ))
 }
 
 pub fn columns_of<'a>(rows: impl Iterator<Item = &'a Row>) -> ColumnNames {

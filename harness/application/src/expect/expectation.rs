@@ -1,6 +1,6 @@
 //! What the two main reference runs say about every other run of an application.
 
-use super::columns::{stable_view, with_sums};
+use super::columns::{check_names, stable_view, with_sums};
 use super::schedule::{OutputSchedule, PeriodicJob};
 use super::shape::OutputShape;
 use super::{places, stated};
@@ -160,7 +160,9 @@ fn view_of(
             .to_string());
     }
     let runs = [&log.rows[..], final_rows(shifted, number)];
-    Ok(with_sums(stable_view(&written, &runs)?, output, &runs))
+    let view = stable_view(&written, &runs)?;
+    check_names(&written, &view, &runs)?;
+    Ok(with_sums(view, output, &runs))
 }
 
 /// Rejects each view that shows nothing of the inputs, and puts its output's name into each error.

@@ -5,7 +5,7 @@ use super::cases::*;
 use super::model::{Applied, Model, Rows, World, row};
 use aftermath_core::application::Row;
 use aftermath_core::workload::Recorded;
-use aftermath_record::record::Record;
+use aftermath_record::record::{Record, Status};
 
 const AT_LEAST_ONCE: &str = "guarantee = 'at-least-once'";
 
@@ -455,4 +455,41 @@ fn a_resend_does_not_excuse_a_link_that_it_breaks() {
     let stored: Rows = |world| codes(world, false);
     let model = Model::of_outputs("", &[("texts", "", sent), ("users", "", stored)]);
     assert_broken(&model.judge_changed(&REPEATS_3, unknown_once(2)), [0, 0, 1, 0]);
+}
+
+#[test]
+fn fields_that_are_named_after_ids_are_compared() {
+    let carts: Rows = |world| {
+        let cart = |(place, input): (u64, &Applied)| {
+            (format!("carts.{}.amount", uuid(world.seed + 1, place)), input.n.to_string())
+        };
+        vec![(0..).zip(world.applied).map(cart).collect()]
+    };
+    let model = Model::new("", carts);
+    assert_held(&model.judge(&REORDERS_3));
+    assert_eq!(model.judge(&LOSES_3).status, Status::Broken);
+}
+
+#[test]
+fn fields_with_random_names_of_an_unknown_form_are_not_left_out() {
+    let carts: Rows = |world| {
+        let name = if world.first_serial == 1 { "kxq" } else { "zwp" };
+        with(world, &format!("carts.{name}"), |_, input| input.n.to_string())
+    };
+    assert_inconclusive(&Model::new("", carts).judge(&ALL), "has fields with other names");
+    assert_held(&Model::new("ignore = ['carts']", carts).judge(&ALL));
+}
+
+#[test]
+fn a_token_that_no_input_replaces_must_stay() {
+    let accounts: Rows = |world| {
+        let account = |n: u64| {
+            let mut account = row([("n", n), ("orders", world.applied.len() as u64)]);
+            account.insert("token".to_string(), uuid(world.seed + 1, n));
+            account
+        };
+        (1..=3).map(account).collect()
+    };
+    let record = Model::new("", accounts).judge_changed(&ALL, set(0, "token", Some(&uuid(9, 9))));
+    assert_inconclusive(&record, "token for n = 3, orders = 6 was replaced");
 }

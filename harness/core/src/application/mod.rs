@@ -24,7 +24,7 @@ mod table;
 
 pub use cells::Row;
 pub use flows::{Blank, FlowPart, Login};
-pub use rows::{Generated, View, counted, sum};
+pub use rows::{Generated, View, counted, masked_name, sum};
 pub use run::{
     ApplicationPlan, Change, Discovered, Goal, Observation, OutputLog, Overlapped, PlannedSend,
     Reading, RefusedKey, Sent,

@@ -30,6 +30,10 @@ pub struct View {
     pub is_batched: bool,
     /// The columns of batches that are compared by their sums, which make one more row.
     pub summed: BTreeSet<String>,
+    /// The [masked names](masked_name) of the columns that are named after generated values, as in a JSON
+    /// object whose keys are ids. All columns with such a name make one cell.
+    #[serde(default)]
+    pub merged: BTreeSet<String>,
 }
 
 /// One generated value of a row.
@@ -52,6 +56,7 @@ impl View {
             lists: BTreeSet::new(),
             is_batched: false,
             summed: BTreeSet::new(),
+            merged: BTreeSet::new(),
         }
     }
 
@@ -71,6 +76,9 @@ impl View {
         } else {
             rows.to_vec()
         };
+        if !self.merged.is_empty() {
+            rows = rows.iter().map(|row| self.with_merged_columns(row)).collect();
+        }
         self.drop_rewritten_seed(&mut rows);
         if !self.shows(BESIDE) {
             rows.retain(|row| !is_beside(row));
@@ -92,6 +100,17 @@ impl View {
             rows = lists::unfold(rows, column, &inherit, !self.is_batched);
         }
         rows
+    }
+
+    fn with_merged_columns(&self, row: &Row) -> Row {
+        let mut cells: BTreeMap<String, Vec<&str>> = BTreeMap::new();
+        for (column, text) in row {
+            let masked = masked_name(column);
+            let name = if self.merged.contains(&masked) { masked } else { column.clone() };
+            cells.entry(name).or_default().push(text);
+        }
+        cells.values_mut().for_each(|texts| texts.sort_unstable());
+        cells.into_iter().map(|(name, texts)| (name, texts.join(", "))).collect()
     }
 
     /// A hidden row of a [seed](super::Seed) stays hidden if only what is not compared has changed in it.
@@ -171,6 +190,12 @@ impl View {
         let in_key = row.iter().filter(|(column, _)| self.key.contains(column));
         in_key.map(|(column, text)| (column.clone(), text.clone())).collect()
     }
+}
+
+/// The name of a column without its ids, times and numbers: `carts.*.amount` for `carts.1042.amount`.
+pub fn masked_name(column: &str) -> String {
+    let mask = Mask::Numbers { kept: BTreeSet::new() };
+    Vec::from_iter(column.split('.').map(|part| mask.apply(part).text)).join(".")
 }
 
 /// The sum of the numbers in a column.

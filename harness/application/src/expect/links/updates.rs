@@ -1,10 +1,12 @@
 //! An input may replace one generated value by another, as when it renews a token. Both look the same
 //! under their mask, so a lost update shows only in that the row still has its first value.
+//! Likewise, a fault may replace a value that no input does.
 
 use crate::rows::differences::BrokenLink;
 use crate::rows::state::{OutputState, RowSlot};
 use crate::rows::wording;
-use aftermath_core::application::counted;
+use aftermath_core::application::{Row, counted};
+use std::rc::Rc;
 
 /// The rows that have kept their first value in a slot, although the state `right` replaces it.
 pub fn lost_updates(
@@ -12,16 +14,31 @@ pub fn lost_updates(
     observed: &OutputState,
     right: &OutputState,
 ) -> Vec<BrokenLink> {
-    let kept =
-        |state: &OutputState| counted(state.initial_values.get(slot).cloned().unwrap_or_default());
-    let usual = kept(right);
-    let mut lost = Vec::new();
-    for (row, count) in kept(observed) {
-        if usual.get(&row).copied().unwrap_or(0) < count {
-            let column = wording::column(&slot.column);
-            let text = format!("{column} for {} was not updated", wording::row(&row));
-            lost.push(BrokenLink { slot: slot.clone(), is_measure: true, text });
-        }
-    }
-    lost
+    let rows = kept_only_in(slot, observed, right);
+    rows.iter().map(|row| broken(slot, row, "was not updated")).collect()
+}
+
+/// The first row with a new id or token in a slot, although the state `right` keeps the first one. A time
+/// does not count, because a recovery may touch any row.
+pub fn replaced_value(
+    slot: &RowSlot,
+    observed: &OutputState,
+    right: &OutputState,
+) -> Option<BrokenLink> {
+    let has_value = |row: &&Rc<Row>| observed.values_in(slot).iter().any(|(_, it)| it == *row);
+    let rows = kept_only_in(slot, right, observed);
+    rows.iter().find(has_value).map(|row| broken(slot, row, "was replaced"))
+}
+
+/// The rows that still have their first value in one state, and not in the other.
+fn kept_only_in(slot: &RowSlot, one: &OutputState, other: &OutputState) -> Vec<Rc<Row>> {
+    let [mut kept, usual] =
+        [one, other].map(|it| counted(it.initial_values.get(slot).cloned().unwrap_or_default()));
+    kept.retain(|row, count| usual.get(row).copied().unwrap_or(0) < *count);
+    kept.into_keys().collect()
+}
+
+fn broken(slot: &RowSlot, row: &Row, how: &str) -> BrokenLink {
+    let text = format!("{} for {} {how}", wording::column(&slot.column), wording::row(row));
+    BrokenLink { slot: slot.clone(), is_measure: true, text }
 }
