@@ -54,6 +54,24 @@ fn a_repeated_tick_is_judged_by_the_guarantee() {
 
 #[test]
 #[ignore = "gate"]
+fn a_random_key_hides_no_repeated_tick() {
+    let printed = sweep(&scheduler("new-ids", "key = ['id']"), "process-crash", 3);
+    assert!(printed.contains("more ticks than were due"), "{printed}");
+}
+
+#[test]
+#[ignore = "gate"]
+fn a_file_of_a_tick_must_not_stay_torn() {
+    let project = scheduler("packs", "guarantee = 'at-least-once'");
+    project.edit("app.toml", "calls = \"POST /ticks\"", "files = '*.gz'");
+    project
+        .aftermath(&["sweep", "app.toml", "--faults", "process-crash", "--step", ".gz"])
+        .exits(1);
+    assert!(anomalies(&project).contains(&("unexpected".to_string(), 1)));
+}
+
+#[test]
+#[ignore = "gate"]
 fn a_tick_that_may_be_repeated_after_an_outage_needs_a_key() {
     let printed = sweep(&scheduler("saves-last", "ignore = []"), "long-crash", 3);
     assert!(printed.contains("if `slot` names a tick, list it in `key`"), "{printed}");

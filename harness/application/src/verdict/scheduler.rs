@@ -6,6 +6,8 @@
 //! | far more ticks in the last window than its rate gives | broken: its schedule has doubled |
 //! | any other unusual count there | inconclusive |
 //! | a `key` twice, or at some time more ticks than were due | judged by its guarantee |
+//! | more ticks than were due, but no `key` twice | inconclusive, unless it may repeat ticks |
+//! | a file that stays torn | broken |
 //! | fewer ticks than were due, before the last window | held, and those are reported as missed |
 
 use super::output::{OutputVerdict, anomalies, anomaly, observed};
@@ -16,7 +18,7 @@ use crate::expect::stated;
 use crate::measure::timing::OutputTimes;
 use crate::plan::references::final_rows;
 use crate::rows::wording;
-use aftermath_core::application::cells::is_beside;
+use aftermath_core::application::cells::{TORN, is_beside};
 use aftermath_core::application::{Compare, Output, OutputLog, Row, View};
 use aftermath_core::workload::Recorded;
 use aftermath_judge::history::longest;
@@ -144,7 +146,15 @@ impl OutputTicks<'_> {
             causes.extend(ticks.cause(name));
         }
         match self.repeated_keys() {
-            Some(keys) if doubled.is_empty() => repeated = keys,
+            Some(keys) if doubled.is_empty() => {
+                if keys.len() < repeated.len() && !claimed.duplicates {
+                    judged.doubt.get_or_insert(format!(
+                        "the output `{name}` had more ticks than were due, each with a `key` of its \
+                         own; if a repeated tick gets a new value of that column, remove the `key`"
+                    ));
+                }
+                repeated = keys;
+            }
             Some(_) => {}
             None if claimed.duplicates || !repeated.is_empty() => {}
             None => judged.doubt = judged.doubt.take().or(self.doubt_about_repeats()),
@@ -154,7 +164,10 @@ impl OutputTicks<'_> {
         let duplicates = (doubled.len() + repeated.len()) as u64;
         let absent = (lost.len() + vanished.len()) as u64;
         let unique = delivered.saturating_sub(duplicates + vanished.len() as u64);
+        let torn = self.log.rows.iter().filter(|row| row.contains_key(TORN));
+        let torn = Vec::from_iter(torn.map(wording::row));
         let counts = Counts {
+            unexpected: torn.len() as u64,
             expected: unique + absent,
             delivered,
             unique,
@@ -169,6 +182,7 @@ impl OutputTicks<'_> {
         let all = [
             found(kind::LOST, [lost, vanished].concat(), may_lose),
             found(kind::DUPLICATED, [doubled, repeated].concat(), may_repeat),
+            found(kind::UNEXPECTED, torn, false),
             found(kind::MISSED, missed, true),
         ];
         judged.anomalies = all.into_iter().flatten().collect();

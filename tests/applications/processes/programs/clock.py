@@ -1,5 +1,6 @@
 """Reports to a third party once a minute. $DESIGN says how it keeps its schedule over a restart."""
 
+import gzip
 import os
 import socket
 import time
@@ -11,7 +12,15 @@ STATE = Path("schedules")
 
 
 def report(slot):
+    if DESIGN == "packs":
+        with gzip.open(f"{time.time()}.gz", "wt") as file:
+            file.write(f'{{"slot": {slot}}}')
+            file.flush()
+            time.sleep(2)
+        return
     body = f'{{"job": "report", "slot": {slot}}}'
+    if DESIGN == "new-ids":
+        body = f'{{"job": "report", "id": "{os.urandom(16).hex()}"}}'
     with socket.create_connection(("monitor", 80)) as peer:
         peer.sendall(f"POST /ticks HTTP/1.0\r\nContent-Length: {len(body)}\r\n\r\n{body}".encode())
         peer.recv(65536)

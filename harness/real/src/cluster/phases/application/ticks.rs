@@ -7,6 +7,7 @@ use super::progress::Progress;
 use super::{outputs, settle};
 use crate::cluster::phases::{actions, schedule};
 use crate::error::Result;
+use aftermath_core::application::cells::TORN;
 use aftermath_core::application::{Output, OutputLog};
 use aftermath_core::workload::LongOutage;
 use std::sync::atomic::Ordering;
@@ -34,7 +35,8 @@ pub fn execute(progress: &'static Progress) -> Result<()> {
             if plan.may_end_early { plan.quiet_ns } else { run.plan.drain_ns.max(ample_ns) };
         sleep(Duration::from_nanos(recovery_ns + plan.window_ns));
     }
-    outputs::read_all(progress)?;
+    read_lasting_rows(progress)?;
+    outputs::require_whole_files(progress)?;
     progress.is_over.store(true, Ordering::SeqCst);
     let log_endings = run.without_folder(&progress.log_endings(&[]));
     {
@@ -45,6 +47,25 @@ pub fn execute(progress: &'static Progress) -> Result<()> {
         observation.log_endings = log_endings;
     }
     settle::check_nodes(progress);
+    Ok(())
+}
+
+/// Reads all outputs. A job may just be writing a file, so one counts as torn only if it still is later.
+fn read_lasting_rows(progress: &Progress) -> Result<()> {
+    let run = progress.run;
+    outputs::read_all(progress)?;
+    let mut torn = Vec::new();
+    for log in &run.recorded.lock().application.outputs {
+        torn.extend(log.rows.iter().filter(|row| row.contains_key(TORN)).cloned());
+    }
+    if torn.is_empty() {
+        return Ok(());
+    }
+    sleep(Duration::from_nanos(run.plan.drain_ns.max(progress.plan.window_ns)));
+    outputs::read_all(progress)?;
+    for log in &mut run.recorded.lock().application.outputs {
+        log.rows.retain(|row| !row.contains_key(TORN) || torn.contains(row));
+    }
     Ok(())
 }
 
