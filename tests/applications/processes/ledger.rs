@@ -116,6 +116,29 @@ mod wide {
 
     #[test]
     #[ignore = "wide"]
+    fn neither_an_allowed_duplicate_nor_a_new_form_excuses_a_wrong_reply() {
+        let options = ["--faults", "process-crash", "--step", "answer"];
+        for (design, lines, reason) in [
+            ("balance", "[discovered]\nleases.guarantee = 'at-least-once'", "left = -999"),
+            ("declined", "", "has a form of its own"),
+        ] {
+            let project = ledger(design, lines);
+            let reasons = sweep(&project, "buggy", &options, 3);
+            assert!(reasons.contains(reason), "{reasons}");
+            sweep(&project, "correct", &options, 0);
+        }
+    }
+
+    #[test]
+    #[ignore = "wide"]
+    fn a_resent_request_must_be_refused_as_it_is_without_faults() {
+        let output = "[outputs.orders]\nsqlite = 'app.db'\nsql = 'select * from orders'";
+        let options = ["--faults", "process-crash", "--step", "rename"];
+        assert_only_the_bug_breaks(&ledger("limit", output), &options, "accepts it, although");
+    }
+
+    #[test]
+    #[ignore = "wide"]
     fn errors_of_graphql_acknowledge_nothing() {
         let options = ["--faults", "process-crash", "--step", "answer"];
         assert_only_the_bug_breaks(&ledger("graphql", ""), &options, "1 row of orders was lost");

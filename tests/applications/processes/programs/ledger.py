@@ -114,6 +114,35 @@ def graphql(db, ref, _):
     return {"data": {"ref": ref}}
 
 
+def balance(db, ref, _):
+    """After a restart, the buggy design reports a wrong balance, and both repeat a mail."""
+    if is_first(db, ref):
+        db.execute("update products set stock = stock - 1 where sku = 1")
+        db.execute("insert into leases values (?)", [ref])
+    is_restarted = Path("restarted").exists()
+    if is_restarted and db.execute("select count(*) = count(distinct ref) from leases").fetchone()[0]:
+        db.execute("insert into leases values (?)", [ref])
+    (left,) = db.execute("select stock from products where sku = 1").fetchone()
+    return {"left": -999 if IS_BUGGY and is_restarted else left}
+
+
+def declined(db, ref, n):
+    """After a restart, the buggy design stores the second order and says that it has not."""
+    db.execute("insert or ignore into orders values (?)", [ref])
+    return {"error": "declined"} if IS_BUGGY and n == 2 and Path("restarted").exists() else {"ref": ref}
+
+
+def limit(db, ref, n):
+    """The second order is refused. The buggy design takes its mark for a sign that it is done."""
+    if n != 2:
+        db.execute("insert or ignore into orders values (?)", [ref])
+    elif not (IS_BUGGY and Path("mark").exists()):
+        save("mark", ref)
+        os.remove("mark")
+        return {"refused": True}
+    return {"ref": ref}
+
+
 class Api(BaseHTTPRequestHandler):
     def answer(self, code, reply):
         text = json.dumps(reply or {}).encode()
@@ -134,7 +163,7 @@ class Api(BaseHTTPRequestHandler):
         reply = globals()[os.environ["DESIGN"]](db, request["id"], request["n"])
         db.commit()
         db.close()
-        return self.answer(200, reply)
+        return self.answer(422 if reply == {"refused": True} else 200, reply)
 
 
 def beat():
@@ -165,7 +194,7 @@ if __name__ == "__main__":
     lasting = connect()
     if not os.path.exists("media"):
         set_up(lasting)
-    elif os.environ["DESIGN"] == "graphql":
+    elif os.environ["DESIGN"] in ("graphql", "balance", "declined"):
         Path("restarted").touch()
     elif os.path.exists("journal.jsonl"):
         os.rename("journal.jsonl", f"snapshot.{uuid.uuid4().hex}")

@@ -128,7 +128,7 @@ impl ReplyCheck<'_> {
         let right = self.comparison.with_copies(copies)?;
         let runs = [*run, &right, &expectation.plain, &expectation.shifted];
         let [observed, expected, plain, shifted] = &runs.map(|run| self.shape.state_of(run));
-        let mut all = Vec::from_iter(self.wrongly_accepted(&right));
+        let mut all = Vec::from_iter(self.wrongly_accepted(&right)?);
         for shape in shapes {
             // Two serial ids may be equal by chance, but not in both of these runs.
             let steady =
@@ -163,27 +163,36 @@ impl ReplyCheck<'_> {
         first.is_some_and(|number| self.group.contains(&number))
     }
 
-    /// The first request that was accepted at once, although the run `right` refuses it. Those of an
-    /// overlap are checked for each of its orders.
-    fn wrongly_accepted(&self, right: &Recorded) -> Option<WrongReply> {
-        let RunComparison { application, run, .. } = self.comparison;
-        let is_wrong = |message: &usize| {
-            let ignored =
-                &application.inputs[application.messages[*message].input].ignored_in_reply;
-            run.application.sent[*message].attempts() == 1
-                && right.application.sent[*message].is_rejected
-                && !self.comparison.with_unknown_form.contains(message)
-                && !ignored.iter().any(|field| field == "*")
-        };
-        let mut acknowledged = run.application.replies.keys().copied();
-        let message = acknowledged.find(is_wrong)?;
-        (self.is_leading() && run.application.overlaps.is_empty()).then(|| WrongReply {
-            message,
-            column: None,
-            text: "accepts it, although a run without faults refuses it".to_string(),
-            output: None,
-            doubt: self.doubt_about_any_value(),
-        })
+    /// The first request that was accepted, although the run `right` refuses it, and no run without faults
+    /// accepts a copy. Those of an overlap are checked for each of its orders.
+    fn wrongly_accepted(&self, right: &Recorded) -> Result<Option<WrongReply>, String> {
+        let RunComparison { application, run, with_unknown_form, .. } = self.comparison;
+        if !self.is_leading() || !run.application.overlaps.is_empty() {
+            return Ok(None);
+        }
+        for &message in run.application.replies.keys() {
+            let ignored = &application.inputs[application.messages[message].input].ignored_in_reply;
+            if !right.application.sent[message].is_rejected
+                || with_unknown_form.contains(&message)
+                || ignored.iter().any(|field| field == "*")
+            {
+                continue;
+            }
+            if run.application.sent[message].attempts() > 1 {
+                let repeating = self.comparison.with_copies(&self.copies.most())?;
+                if repeating.application.replies.contains_key(&message) {
+                    continue;
+                }
+            }
+            return Ok(Some(WrongReply {
+                message,
+                column: None,
+                text: "accepts it, although a run without faults refuses it".to_string(),
+                output: None,
+                doubt: self.doubt_about_any_value(),
+            }));
+        }
+        Ok(None)
     }
 
     /// Why any value of any reply may differ in this run without a bug.

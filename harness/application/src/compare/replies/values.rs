@@ -22,24 +22,12 @@ impl MessageReplies<'_> {
         let mut wrong = Vec::from_iter(self.repeated_first_reply()?);
         for reply in &self.replies {
             let mut columns = self.shape.differing_columns(reply, &self.usual);
-            if self.check.comparison.with_unknown_form.contains(&self.message) {
-                columns.retain(|column| {
-                    column != STATUS
-                        && reply.contains_key(column)
-                        && self.usual.contains_key(column)
-                });
-            }
             if columns.is_empty() {
                 continue;
             }
             let repeats = self.repeats()?;
             for repeat in &repeats {
                 columns = &columns & &self.shape.differing_columns(reply, repeat);
-            }
-            // A total, for one, shows each loss or duplicate that a guarantee allows.
-            if !self.check.has_same_rows && !columns.is_empty() {
-                let twice = vec![2; self.check.comparison.application.messages.len()];
-                columns = &columns - &self.changed_in(&ReferenceVariation::Copies(twice));
             }
             wrong.extend(columns.into_iter().map(|column| self.describe(reply, column, &repeats)));
         }
@@ -93,7 +81,9 @@ impl MessageReplies<'_> {
         } else {
             format!("has {column} = {} instead of {}", quoted(&own), quoted(&usual))
         };
-        let doubt = if is_constant {
+        let doubt = if self.check.comparison.with_unknown_form.contains(&self.message) {
+            Some("that reply has a form of its own, and may report a failure")
+        } else if is_constant {
             Some("no input changes that field, so it may only describe the process or the attempt")
         } else {
             self.doubt_about(reply, &column, repeats)
@@ -119,8 +109,6 @@ impl MessageReplies<'_> {
             Some(why)
         } else if column == PAGE {
             Some("a page may also show messages about the fault")
-        } else if comparison.with_unknown_form.contains(&self.message) {
-            Some("that reply has a form of its own, and may report a failure")
         } else if repeats.iter().any(is_between) {
             Some("its first attempt may have done a part of the work")
         } else if self.comes_before_its_rival() {
