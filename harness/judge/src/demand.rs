@@ -19,6 +19,7 @@ pub struct Certainty {
     is_whole: bool,
     has_pending_outputs: bool,
     has_wrong_value: bool,
+    has_uncounted_inputs: bool,
     /// The first gap in the evidence that may hide a violation.
     pub doubt: Option<Unproven>,
 }
@@ -32,6 +33,7 @@ impl Certainty {
             is_whole: is_observed && has_reference && !was_stopped,
             has_pending_outputs: counts.pending > 0,
             has_wrong_value: counts.wrong > 0,
+            has_uncounted_inputs: evidence.uncounted_inputs.is_some(),
             doubt: evidence.doubt().map(|(gap, _)| gap),
         }
     }
@@ -43,8 +45,17 @@ impl Certainty {
 
     /// What a run lacks to show a guarantee, given its [worst gap](Evidence::worst_gap). Counts that
     /// are not final may hide a violation, so the runs that held cannot make up for them.
-    pub fn lack(self, worst_gap: Option<Unproven>) -> Option<Unproven> {
-        if self.is_final() { worst_gap } else { self.doubt.or(Some(Unproven::Undecided)) }
+    pub fn lack(self, demanded: &Guarantee, worst_gap: Option<Unproven>) -> Option<Unproven> {
+        if self.is_final() && !self.may_allow_values(demanded) {
+            worst_gap
+        } else {
+            self.doubt.or(Some(Unproven::Undecided))
+        }
+    }
+
+    /// Whether the wrong values of the run may come only from a loss or a repeat that is allowed.
+    fn may_allow_values(self, demanded: &Guarantee) -> bool {
+        self.has_uncounted_inputs && (demanded.gap || demanded.duplicates)
     }
 
     /// The properties of the demanded guarantee that the run has certainly missed:
@@ -52,6 +63,7 @@ impl Certainty {
     /// | property | certain if |
     /// |---|---|
     /// | duplicates | the harness did not fail |
+    /// | values or state, with uncounted inputs | the guarantee allows neither a loss nor a repeat, and as below |
     /// | values | the counts are final, or the run is whole and has a wrong value |
     /// | any other | the counts are final |
     pub fn missed(self, demanded: &Guarantee, observed: &Guarantee) -> Vec<Property> {
@@ -60,6 +72,7 @@ impl Certainty {
         let mut missed = broken_claims(demanded, observed);
         missed.retain(|property| match property {
             Property::Duplicates => self.is_observed,
+            Property::Value | Property::State if self.may_allow_values(demanded) => false,
             Property::Value => self.is_final() || (self.is_whole && self.has_wrong_value),
             _ => self.is_final(),
         });
@@ -102,9 +115,10 @@ impl Demand {
         let doubt = certainty.doubt;
         let missed = certainty.missed(&guarantee, &observed);
         let (gap, why) = self.evidence.worst_gap().unzip();
+        let why = why.or(self.evidence.uncounted_inputs.clone());
         // To show a guarantee takes more than to miss nothing: a count that is absent misses nothing.
         let uncounted = uncounted(&guarantee, record);
-        let lack = certainty.lack(gap).or(uncounted.map(|_| Unproven::Undecided));
+        let lack = certainty.lack(&guarantee, gap).or(uncounted.map(|_| Unproven::Undecided));
         let met = if missed.is_empty() { lack.is_none().then_some(true) } else { Some(false) };
         // The record keeps the status that the claims alone gave, since the demand may replace it.
         let claim_status = Some(record.claim_status());

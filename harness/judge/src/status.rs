@@ -57,6 +57,9 @@ pub struct Evidence {
     pub stuck: Option<String>,
     /// Why a checker of the history or an expectation reached no verdict.
     pub undecided: Vec<String>,
+    /// Why it is not known which inputs are behind the wrong values that a claim allows. That matters to
+    /// a demanded guarantee which allows a loss or a repeat.
+    pub uncounted_inputs: Option<String>,
 }
 
 /// Whether the system served again after its faults had healed. The texts are reasons.
@@ -95,6 +98,7 @@ impl Evidence {
             pending: None,
             stuck: None,
             undecided: Vec::new(),
+            uncounted_inputs: None,
         }
     }
 

@@ -130,3 +130,47 @@ fn a_failover_that_skips_inputs_between_two_windows_has_a_recovery_time() {
     let recovery_ms = record.recovery_time().ns().map(|ns| ns / 1_000_000);
     assert!(matches!(recovery_ms, Some(269..=272)), "{recovery_ms:?}");
 }
+
+/// A job whose broker redelivers some inputs. `operators` begin with `count`.
+fn redelivering_job(scratch: &Scratch, input: &str, first_fails: &str, operators: &str) -> String {
+    let text = format!(
+        "seeds = '0..1'
+        strategies = ['checkpoint-rollback']
+        input = {{ {input}, rate_per_s = 200 }}
+        source = {{ dedup = 'off', watermark_every = '200ms' }}
+        [[fault]]
+        redelivery = {{ from = 'clicks', to = 'count', probability = '5%', within = '500ms', first_fails = '{first_fails}' }}
+        at = '1400ms'
+        for = '550ms'
+        [pipeline.operators]
+        clicks = {{ kind = 'source' }}
+        {operators}"
+    );
+    scratch.write("job.toml", text)
+}
+
+#[test]
+fn a_repeated_input_does_not_cancel_a_late_one_in_a_count() {
+    let scratch = Scratch::new("inputs-cancel");
+    scratch.write("clicks.csv", format!("user\n{}", "a\n".repeat(1_000)));
+    let operators = "count = { kind = 'tumbling-window', from = 'clicks', window = '1s' }
+        out = { kind = 'sink', from = 'count' }";
+    let job = redelivering_job(&scratch, "recorded = 'clicks.csv', key = 'user'", "50%", operators);
+    aftermath(&["run", &job, "--guarantee", "exactly-once", "--out", &scratch.at("out")]).exits(1);
+    let record = records_in(&scratch.at("out")).remove(0);
+    assert_eq!((record.counts.wrong, missing_and_repeated(&record)), (0, (2, 2)));
+}
+
+#[test]
+fn wrong_values_with_uncounted_inputs_neither_meet_nor_miss_at_least_once() {
+    let scratch = Scratch::new("inputs-uncounted");
+    let operators = "count = { kind = 'sum', from = 'clicks' }
+        keep = { kind = 'filter', from = 'count', keep = 'even-keys' }
+        again = { kind = 'sum', from = 'keep' }
+        out = { kind = 'sink', from = 'again' }";
+    let job =
+        redelivering_job(&scratch, "generated = { tuples = 1000, keys = 10 }", "0%", operators);
+    for (demand, code) in [("at-least-once", 3), ("exactly-once", 1)] {
+        aftermath(&["replay", &job, "--seed", "0", "--guarantee", demand]).exits(code);
+    }
+}

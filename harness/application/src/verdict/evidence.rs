@@ -104,6 +104,7 @@ pub fn collect(spec: &ClusterSpec, run: &Recorded, expectation: &ExpectedOutputs
             .then(|| "the outputs kept changing".to_string()),
         stuck,
         undecided: run.doubts.clone(),
+        uncounted_inputs: None,
     }
 }
 

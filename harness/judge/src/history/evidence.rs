@@ -30,6 +30,7 @@ pub fn collect(
         pending: recorded.pending.clone(),
         stuck: stuck::count(recorded).map(stuck::reason),
         undecided: checked.undecided.clone(),
+        uncounted_inputs: None,
     };
     match result {
         Ok(recorded) => evidence.harness_failure.clone_from(&recorded.impossible),

@@ -61,7 +61,7 @@ impl Verdict {
     /// [lacks](Certainty::lack) evidence.
     pub fn demand(&mut self, demanded: &Guarantee) {
         let (gap, why) = self.gap.clone().unzip();
-        let lack = self.certainty.lack(gap);
+        let lack = self.certainty.lack(demanded, gap);
         if self.status == Status::Broken {
             return;
         }

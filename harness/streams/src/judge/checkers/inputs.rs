@@ -3,6 +3,7 @@
 
 use super::{Comparison, state};
 use crate::judge::account::{AccountScope, ExpectedInputs, InputAccount, Miscount, NoAccount};
+use crate::plan::intake::Mishap;
 use crate::world::Ended;
 use aftermath_record::record::{Guarantee, InputCounts, ValueClass};
 
@@ -21,7 +22,11 @@ pub fn account<'a>(case: &'a Comparison) -> Option<&'a Result<InputAccount, NoAc
     }
     Some(case.account.get_or_init(|| {
         let ledger = &case.ledger;
+        // A lost input and a repeated one can leave a count as it was.
+        let drops = |mishap| case.run.plan.intake.with(mishap).next().is_some();
         let differs = ledger.wrong().chain(ledger.lost()).next().is_some()
+            || drops(Mishap::Skipped)
+            || drops(Mishap::Late)
             || (scope.judges_timed_outputs && !ledger.duplicates().is_empty())
             || !state::check(case).is_empty();
         if !differs {

@@ -256,9 +256,11 @@ pub fn judge_without(whole: &Comparison, excuse: Option<Excuse>) -> RunVerdict {
             Err(why) => evidence.undecided.push(why.to_string()),
         }
     }
-    let forbids_loss = matches!(&claimed, Claimed::Guarantee(claim) if !claim.gap);
-    if has_excused_values && claims::miscounted::needs_account(&excuses, forbids_loss) {
-        evidence.undecided.extend(no_account.map(NoAccount::reason));
+    if has_excused_values {
+        evidence.uncounted_inputs = no_account.map(NoAccount::reason);
+        if claims::miscounted::needs_account(&excuses, &claimed) {
+            evidence.undecided.extend(evidence.uncounted_inputs.clone());
+        }
     }
     if let (Some(first), Some(at)) = (unexplained.first(), claims::late_timeout(case, &excuses)) {
         evidence.after_healing = AfterHealing::NotSeen(format!(

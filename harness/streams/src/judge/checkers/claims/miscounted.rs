@@ -16,6 +16,7 @@ use crate::judge::checkers::Comparison;
 use crate::plan::reach::{may_stem_from, span_ns};
 use aftermath_judge::finding::Finding;
 use aftermath_judge::ledger::WITNESSES_MAX;
+use aftermath_record::record::Claimed;
 use aftermath_record::record::{Checker, Witness};
 use aftermath_record::words::{amount, plural, seconds};
 use aftermath_scenario::sections::Reads;
@@ -184,10 +185,16 @@ fn shows_whole_replay(case: &Comparison) -> bool {
             .all(|edge| edge.contract.dedup == Dedup::Off && !edge.contract.commits_positions)
 }
 
-/// Whether only an account can show that no other inputs are missing than the excuses allow.
-pub fn needs_account(excuses: &Excuses, forbids_loss: bool) -> bool {
-    (forbids_loss || excuses.bounds.iter().any(Bound::names_inputs))
-        && !excuses.bounds.iter().any(Bound::excuses_any_loss)
+/// Whether only an account can show that no other inputs are missing or repeated than the excuses allow.
+pub fn needs_account(excuses: &Excuses, claimed: &Claimed) -> bool {
+    let (forbids_loss, forbids_repeats) = match claimed {
+        Claimed::Guarantee(claim) => (!claim.gap, !claim.duplicates),
+        _ => (false, false),
+    };
+    let bounds = || excuses.bounds.iter();
+    let may_hide_loss = (forbids_loss || bounds().any(Bound::names_inputs))
+        && !bounds().any(Bound::excuses_any_loss);
+    may_hide_loss || (forbids_repeats && !bounds().any(|it| it.excuses(Direction::Repeat)))
 }
 
 impl Bound {
