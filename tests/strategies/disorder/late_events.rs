@@ -110,6 +110,14 @@ fn a_partition_that_is_down_beyond_its_idle_timeout_loses_the_events_of_closed_w
 }
 
 #[test]
+fn each_of_two_overlapping_outages_has_its_recovery() {
+    let outages = "{ pause = { node = 'in/1' }, at = '310ms', for = '300ms' },
+        { pause = { node = 'in/1' }, at = '600ms', for = '100ms' }";
+    let record = record(&text(TUMBLING, &partitioned("50ms", outages)));
+    assert!(record.faults.iter().all(|fault| fault.recovery.is_some()), "{:?}", record.faults);
+}
+
+#[test]
 fn nothing_is_late_if_all_partitions_are_down() {
     let outage = "{ pause = { node = ['in/0', 'in/1'] }, at = '310ms', for = '330ms' }";
     let record = record(&text(TUMBLING, &partitioned("50ms", outage)));
@@ -121,6 +129,7 @@ fn an_outage_whose_late_events_cannot_be_planned_does_not_hold() {
     for fault in [
         "pause = { node = 'in/1' }, at = { point = 'checkpoint-cut', node = 'op', nth = 5 }",
         "slow-link = { from = 'in/1', to = 'op', by = '300ms' }, at = '310ms'",
+        "message-loss = { from = 'in/1', to = 'op', probability = '99%' }, at = '310ms'",
     ] {
         let outage = format!("{{ {fault}, for = '330ms' }}");
         let idle = record(&text(TUMBLING, &partitioned("50ms", &outage)));

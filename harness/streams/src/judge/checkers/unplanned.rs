@@ -8,7 +8,7 @@ use crate::plan::intake::SourceOutage;
 use aftermath_core::faults::{Effect, LinkEffect};
 use aftermath_judge::status::{AfterHealing, Evidence};
 use aftermath_systems::plan::Dedup;
-use aftermath_systems::protocol::Nanos;
+use aftermath_systems::protocol::{InstanceId, Nanos};
 
 const GOES_IDLE: &str = "a partition was silent beyond `source.idle_timeout`, so its events would \
     have come late; to count them, crash or pause the source at a time, such as at = \"1s\"";
@@ -48,7 +48,7 @@ fn doubt(case: &Comparison) -> Option<&'static str> {
                     return Some(BYPASSES_DEDUP);
                 }
             }
-            let Some(until) = silent_until(case, fault) else { continue };
+            let Some(until) = silent_until(case, fault, partition) else { continue };
             // An id can expire while its copy waits for the end of the outage.
             if planned.trigger.is_some()
                 && let Some(within) = intake.faults.values().map(|it| it.written.late_ns()).max()
@@ -66,7 +66,7 @@ fn doubt(case: &Comparison) -> Option<&'static str> {
 }
 
 /// Until when a fault of a source or of its links keeps inputs from a reader, ns.
-fn silent_until(case: &Comparison, fault: &FaultFacts) -> Option<Nanos> {
+fn silent_until(case: &Comparison, fault: &FaultFacts, partition: InstanceId) -> Option<Nanos> {
     let plan = &case.run.plan;
     let hit = fault.hit;
     let planned = &plan.faults[hit.fault];
@@ -77,9 +77,21 @@ fn silent_until(case: &Comparison, fault: &FaultFacts) -> Option<Nanos> {
         Effect::Link(effect) if hit.touched.items > 0 => match effect {
             LinkEffect::Cut | LinkEffect::Hold | LinkEffect::Reset { .. } => Some(over),
             LinkEffect::Lose { .. } if !planned.effect.is_of_chance() => Some(over),
+            LinkEffect::Lose { .. } => {
+                plan.intake.can_go_idle_in(longest_wait_ns(case, partition)).then_some(over)
+            }
             LinkEffect::Slow { .. } | LinkEffect::Delay { .. } => Some(hit.at + planned.late_ns()),
             _ => None,
         },
         _ => None,
     }
+}
+
+/// The longest time for which an input has waited to be processed by a reader of this partition.
+fn longest_wait_ns(case: &Comparison, partition: InstanceId) -> Nanos {
+    let systems = &case.run.plan.systems;
+    let readers = systems.neighbours(partition).into_iter();
+    let machines = readers.flat_map(|reader| &systems.instance(reader).replicas);
+    let stints = machines.flat_map(|node| case.run.nodes[node.index()].log.input_waits.stints());
+    stints.map(|stint| stint.longest_ns).max().unwrap_or(0)
 }

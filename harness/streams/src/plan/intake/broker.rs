@@ -31,6 +31,13 @@ pub struct SourceOutage {
     pub lasts: Range<Nanos>,
 }
 
+impl SourceOutage {
+    /// Whether a delivery must wait for its end.
+    pub(super) fn holds(&self, arrival: &Arrival) -> bool {
+        arrival.partition == self.partition && self.lasts.contains(&arrival.at)
+    }
+}
+
 /// The redeliveries that the broker makes. Unless they reorder inputs or the source deduplicates,
 /// the link behind the source repeats the tuples, like any other link.
 pub(super) fn redeliveries(
@@ -139,7 +146,7 @@ pub(super) fn links_to_readers(systems: &Plan, source: InstanceId) -> Vec<(NodeI
 /// A delivery after it has waited for the outages of its partition, which are sorted by start.
 pub(super) fn delayed(mut arrival: Arrival, outages: &[SourceOutage]) -> Arrival {
     for outage in outages {
-        if arrival.partition == outage.partition && outage.lasts.contains(&arrival.at) {
+        if outage.holds(&arrival) {
             arrival.at = outage.lasts.end;
             arrival.fault = Some(outage.fault);
         }

@@ -117,8 +117,8 @@ impl Intake {
         intake.note_overtaken(systems, &arrivals);
 
         intake.keep_decisive(systems, &arrivals, &mut outages);
-        broker::delay(&mut arrivals, &outages);
         intake.take_over(systems, faults, &outages, &arrivals);
+        broker::delay(&mut arrivals, &outages);
 
         if !intake.mishaps.is_empty() {
             arrivals::write_log(config, systems, &mut arrivals);
@@ -142,6 +142,11 @@ impl Intake {
     /// Whether a partition that delivers nothing stops holding the watermark back.
     pub fn can_go_idle(&self) -> bool {
         self.rules.has_idle_timeout()
+    }
+
+    /// Whether a partition can go idle in a silence of this length.
+    pub fn can_go_idle_in(&self, silence_ns: Nanos) -> bool {
+        self.can_go_idle() && silence_ns >= self.rules.idle_timeout()
     }
 
     /// Whether some input enters the job later than it was due.
@@ -235,7 +240,8 @@ impl Intake {
     }
 
     /// Turns the faults behind these outages into partitions between the broker and its source. The
-    /// source's machine stays up, as the task in Flink does that reports an idle partition.
+    /// source's machine stays up, as the task in Flink does that reports an idle partition. Each outage
+    /// counts all deliveries that it holds up, also those that a later one holds up again.
     fn take_over(
         &mut self,
         systems: &Plan,
@@ -243,7 +249,7 @@ impl Intake {
         outages: &[SourceOutage],
         arrivals: &[Arrival],
     ) {
-        for outage in outages {
+        for (nth, outage) in outages.iter().enumerate() {
             let written = faults[outage.fault].clone();
             let source = systems.instance(outage.partition);
             let place = match &written.place {
@@ -266,8 +272,9 @@ impl Intake {
             };
             let mut delayed = 0;
             for arrival in arrivals {
-                if arrival.fault == Some(outage.fault) && arrival.partition == outage.partition {
-                    self.note(Mishap::Delayed, source.operator, arrival);
+                if outage.holds(&broker::delayed(*arrival, &outages[..nth])) {
+                    let held = Arrival { fault: Some(outage.fault), ..*arrival };
+                    self.note(Mishap::Delayed, source.operator, &held);
                     delayed += 1;
                 }
             }

@@ -83,6 +83,10 @@ impl WatermarkRules {
         self.idle_timeout > 0 && self.every > 0
     }
 
+    pub fn idle_timeout(&self) -> Nanos {
+        self.idle_timeout
+    }
+
     /// The first deliveries that a window or a join may drop, by operator and number of the input.
     pub fn late(
         &self,
