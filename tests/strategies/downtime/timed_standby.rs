@@ -39,3 +39,21 @@ fn a_failover_between_two_windows_has_a_recovery_time_only_if_inputs_wait() {
     // The standby processes nothing during its redirection, which begins at 1.5 s.
     assert_ms(&with_faults("5s", "50ms", loss), Quantity::NormalAgain, 1_250..=1_260);
 }
+
+#[test]
+fn a_window_that_a_rollback_repeats_ends_no_outage() {
+    for reads in ["", "sink.reads = 'every-write'"] {
+        let job = format!(
+            "input = {{ generated = {{ tuples = 2000, keys = 5 }}, rate_per_s = 200 }}
+            fault = [{{ machine-loss.node = 'count', at = '2500ms' }}]
+            {reads}
+            [pipeline]
+            capacity_per_s = {{ count = 400 }}
+            [pipeline.operators]
+            clicks = {{ kind = 'source' }}
+            count = {{ kind = 'timeout-window', from = 'clicks', window = '1s' }}
+            out = {{ kind = 'sink', from = 'count' }}"
+        );
+        assert_ms(&run("checkpoint-rollback", &job, 0), Quantity::Stopped, 800..=810);
+    }
+}

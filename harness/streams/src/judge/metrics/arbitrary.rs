@@ -121,7 +121,7 @@ impl ShiftedRoutes {
         let mut seen = BTreeSet::new();
         for output in &run.deliveries {
             if let Some(&path) = self.numbers.get(&output.route)
-                && seen.insert((output.scheduled, output.semantic))
+                && seen.insert(output.semantic)
             {
                 let inputs = &inputs[*self.paths[path].last().expect("a path has its operator")];
                 let key = (output.scheduled, output.at);
