@@ -1,8 +1,8 @@
 //! Reads and updates the TOML of known findings. An update keeps what people have written.
 
 use super::entry::KnownFinding;
-use aftermath_core::faults;
 use aftermath_record::summary::symptom::Symptom;
+use aftermath_runner::sweep::programs::is_swept_fault;
 use serde::Deserialize;
 use std::collections::BTreeSet;
 use toml_edit::{Array, ArrayOfTables, DocumentMut, InlineTable, Item, Table, Value, value};
@@ -47,7 +47,7 @@ pub fn parse(text: &str) -> Result<(DocumentMut, Vec<KnownFinding>), String> {
     }
     for finding in &findings {
         let mut named = finding.symptoms.iter().flat_map(|it| it.fault.split(", then "));
-        if let Some(unknown) = named.find(|name| faults::ALL.iter().all(|it| it.name != *name)) {
+        if let Some(unknown) = named.find(|name| !is_swept_fault(name)) {
             return Err(format!(
                 "the finding `{}` has the unknown fault `{unknown}`; write it as in --faults, such as \
                  `process-crash`",
@@ -111,6 +111,14 @@ symptoms = [
     { fault = "process-crash", place = "web: after POST /charges", harm = { "duplicated in charges" = 1 } },
 ]
 "#;
+
+    #[test]
+    fn a_finding_of_a_long_fault_can_be_read() {
+        for fault in ["outage", "slow-call", "long-crash", "restart-error, then lost-request"] {
+            let (_, findings) = parse(&STORED.replace("process-crash", fault)).unwrap();
+            assert_eq!(findings[0].symptoms[0].fault, fault);
+        }
+    }
 
     #[test]
     fn an_update_keeps_comments_and_reasons() {

@@ -29,6 +29,11 @@ pub enum SweptFaultKind {
     RestartError,
 }
 
+/// Whether a sweep has a fault with this name.
+pub fn is_swept_fault(name: &str) -> bool {
+    SweptFaultKind::ALL.iter().any(|kind| kind.name() == name)
+}
+
 impl SweptFaultKind {
     pub const ALL: [SweptFaultKind; 13] = [
         SweptFaultKind::Crash,

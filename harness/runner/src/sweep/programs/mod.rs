@@ -58,6 +58,7 @@ use aftermath_judge::threads::{in_order, part};
 use aftermath_record::record::{Record, Status};
 use aftermath_scenario::config::{Scenario, ServiceCase};
 use case::{CaseSurvey, CaseSweep};
+pub use fault::is_swept_fault;
 use fault::{SweptFault, SweptFaultKind};
 pub use journal::Resumption;
 use journal::{EarlierSweep, FinishedRun, SweepJournal};
