@@ -30,7 +30,9 @@ pub fn mask_record(secrets: &Secrets, record: &mut Record) {
         mask_texts(secrets, &mut history.steps);
         if let Some(application) = &mut history.application {
             mask_texts(secrets, &mut application.held);
+            mask_texts(secrets, &mut application.given_up);
             mask_texts(secrets, &mut application.causes);
+            mask_texts(secrets, &mut application.remedies);
             mask_texts(secrets, &mut application.unwatched);
             for output in &mut application.outputs {
                 mask_texts(secrets, &mut output.definition);
