@@ -48,7 +48,9 @@ pub fn how_far(phase: SweepPhase, cases: &[SurveyedCase], done: usize) -> String
     if phase == SweepPhase::FirstPair {
         return "before the last run of the first pass".to_string();
     }
-    format!("after the first pass and {}", plural((done - first_pass) as u64, "further run"))
+    // A failed audit withdraws runs.
+    let further = done.saturating_sub(first_pass);
+    format!("after the first pass and {}", plural(further as u64, "further run"))
 }
 
 /// Says why a case has no trial.
