@@ -4,6 +4,7 @@
 use aftermath_core::points::{Action, DISCONNECT, FileChange, Message, Point};
 use aftermath_judge::steps::Roles;
 use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
 
 /// The commands of SQL, Redis and HTTP that only read.
 pub const READS: [&str; 16] = [
@@ -62,9 +63,26 @@ pub enum CallImpact {
 }
 
 impl CallImpact {
-    /// The impact of the point with this index.
-    pub fn of(points: &[Point], index: usize, roles: &Roles) -> CallImpact {
-        let point = &points[index];
+    /// The impact of each of these points.
+    pub fn of_all(points: &[Point], roles: &Roles) -> Vec<CallImpact> {
+        // The nodes with the servers to which they have sent a `BEGIN` that nothing has ended.
+        let mut in_transaction = BTreeSet::new();
+        let mut impacts = Vec::with_capacity(points.len());
+        for point in points {
+            let connection = (&point.node, host_of(point));
+            for command in commands(point) {
+                if is_commit(command) || command == "ROLLBACK" {
+                    in_transaction.remove(&connection);
+                } else if matches!(verb(command), "BEGIN" | "START") {
+                    in_transaction.insert(connection);
+                }
+            }
+            impacts.push(CallImpact::of(point, in_transaction.contains(&connection), roles));
+        }
+        impacts
+    }
+
+    fn of(point: &Point, is_in_transaction: bool, roles: &Roles) -> CallImpact {
         if !changes_something(point) {
             return CallImpact::None;
         }
@@ -73,7 +91,7 @@ impl CallImpact {
         let is_to_third_party = host_of(point).is_some_and(|it| roles.is_stand_in(roles.role(it)));
         if is_durable || is_to_third_party || commands(point).any(is_commit) {
             CallImpact::Commits
-        } else if is_in_transaction(&points[..=index]) {
+        } else if is_in_transaction {
             CallImpact::Uncommitted
         } else {
             CallImpact::Changes
@@ -82,18 +100,18 @@ impl CallImpact {
 }
 
 /// Whether a crash after a point probably leaves a change behind. A reply counts as its request.
-pub fn lasts(points: &[Point], index: usize, roles: &Roles) -> bool {
+pub fn lasts(points: &[Point], index: usize, impacts: &[CallImpact]) -> bool {
     let point = &points[index];
     let is_own = |it: &&Point| it.node == point.node && host_of(it) == host_of(point);
     if let Action::Reply(message, _) = &point.action {
         let request = Action::Send(message.clone());
         let request = points[..index].iter().rposition(|it| is_own(&it) && it.action == request);
-        return request.is_some_and(|request| lasts(points, request, roles));
+        return request.is_some_and(|request| lasts(points, request, impacts));
     }
     if commands(point).all(is_commit) && commands(point).next().is_some() {
         return follows_write(points, index);
     }
-    CallImpact::of(points, index, roles) <= CallImpact::Changes
+    impacts[index] <= CallImpact::Changes
 }
 
 /// Whether the node of a point has changed something at the same server since a transaction began or ended.
@@ -135,21 +153,6 @@ pub fn changes_something(point: &Point) -> bool {
         Action::File(change, _) => *change != FileChange::Lock,
         Action::Receive(_) | Action::Reply(..) | Action::Log(_) => false,
     }
-}
-
-/// Whether the last of these points follows a `BEGIN` to the same server that nothing has ended.
-fn is_in_transaction(points: &[Point]) -> bool {
-    let last = &points[points.len() - 1];
-    let own = points.iter().filter(|it| it.node == last.node && host_of(it) == host_of(last));
-    for command in own.flat_map(commands).rev() {
-        if is_commit(command) || command == "ROLLBACK" {
-            return false;
-        }
-        if matches!(verb(command), "BEGIN" | "START") {
-            return true;
-        }
-    }
-    false
 }
 
 /// The commands that a point sends, such as "BEGIN" and "INSERT orders".

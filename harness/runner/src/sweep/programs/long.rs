@@ -42,7 +42,14 @@ impl LongFaults<'_> {
         let first = chosen.first().copied();
         if !self.every_point || kind == SweptFaultKind::RestartError {
             let input_of = |index: usize| self.observed.inputs.current(self.point(index).at_ns);
-            chosen.retain(|index| self.is_telling(kind, *index));
+            if kind == SweptFaultKind::RestartError {
+                // Most is left to recover when a node has just claimed work.
+                let claims = self.survey.claims(&self.step.role);
+                let is_needed = self.earlier_of_role(kind).count() < claims.len();
+                chosen.retain(|index| is_needed && claims.contains(index));
+            } else {
+                chosen.retain(|index| self.is_telling(kind, *index));
+            }
             let input = chosen.first().map(|index| input_of(*index));
             chosen.retain(|index| Some(input_of(*index)) == input);
             // The turns of a loop follow the same step.
@@ -61,6 +68,10 @@ impl LongFaults<'_> {
         &self.observed.points.list[index]
     }
 
+    fn earlier_of_role(&self, kind: SweptFaultKind) -> impl Iterator<Item = &&SweptFault> {
+        self.earlier.iter().filter(move |it| it.kind == kind && it.role == self.step.role)
+    }
+
     fn is_telling(&self, kind: SweptFaultKind, index: usize) -> bool {
         let points = &self.observed.points.list;
         let point = &points[index];
@@ -68,12 +79,12 @@ impl LongFaults<'_> {
         let changes = impact <= CallImpact::Changes;
         let is_own = |other: &&Point| other.node == point.node;
         let is_of_file = |other: &Point| matches!(other.action, Action::File(..));
-        let of_role =
-            || self.earlier.iter().filter(|it| it.kind == kind && it.role == self.step.role);
         match kind {
             SweptFaultKind::Outage => {
                 let is_first_call = self.step.points.first() == Some(&index)
-                    && of_role().all(|trial| host_of(&trial.point) != host_of(point));
+                    && self
+                        .earlier_of_role(kind)
+                        .all(|trial| host_of(&trial.point) != host_of(point));
                 changes || is_first_call
             }
             SweptFaultKind::SlowCall if is_of_file(point) => {
@@ -85,11 +96,6 @@ impl LongFaults<'_> {
             }
             SweptFaultKind::LongCrash if is_of_file(point) => {
                 changes && !points[index + 1..].iter().find(is_own).is_some_and(is_of_file)
-            }
-            // Most is left to recover when a node has just claimed work.
-            SweptFaultKind::RestartError => {
-                let claims = self.survey.claims(&self.step.role);
-                of_role().count() < claims.len() && claims.contains(&index)
             }
             _ => changes,
         }

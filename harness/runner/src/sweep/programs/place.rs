@@ -15,37 +15,58 @@
 //! Baselines store these words, so they must not change.
 
 use super::impact::{changes_something, host_of, is_lock};
+use aftermath_core::application::counted;
 use aftermath_core::points::{Action, Message, Point, Points};
 use aftermath_judge::steps::{Step, Steps};
 use aftermath_systems::protocol::{MILLISECOND, Nanos};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// A node that has no step for its inputs begins a new piece of work after a pause this long, ns.
 const PAUSE_NS: Nanos = 20 * MILLISECOND;
 
-/// The place of the point with this index. `has_effect` says whether the fault lets its own call work.
-pub fn place_of(run: &Points, steps: &Steps, index: usize, has_effect: bool) -> String {
-    let points = steps.points;
-    let mut own = Vec::from_iter((0..=index).filter(|it| points[*it].node == points[index].node));
-    let timers = timer_steps(run, steps, &points[index].node);
-    if !timers.contains(&points[index].name()) {
-        own.retain(|it| !timers.contains(&points[*it].name()));
+/// The places of the points of one run.
+pub struct Places<'a> {
+    run: &'a Points,
+    steps: &'a Steps<'a>,
+    /// For each point, whether it is a step of a timer.
+    is_of_timer: Vec<bool>,
+}
+
+impl<'a> Places<'a> {
+    pub fn new(run: &'a Points, steps: &'a Steps<'a>) -> Places<'a> {
+        let nodes = BTreeSet::from_iter(steps.points.iter().map(|point| point.node.as_str()));
+        let timers =
+            BTreeMap::from_iter(nodes.into_iter().map(|it| (it, timer_steps(run, steps, it))));
+        let is_of_timer = |point: &Point| timers[point.node.as_str()].contains(&point.name());
+        Places { run, steps, is_of_timer: steps.points.iter().map(is_of_timer).collect() }
     }
-    let is_input = |it: &usize| steps.step_of(*it).is_some_and(|step| steps.list[step].is_input);
-    let input = own.iter().rposition(is_input);
-    let is_pause = |pair: &[usize]| points[pair[1]].at_ns - points[pair[0]].at_ns >= PAUSE_NS;
-    let start = input.unwrap_or_else(|| own.windows(2).rposition(is_pause).map_or(0, |at| at + 1));
-    let changes = changes(run, steps, &own[start..own.len() - usize::from(!has_effect)]);
-    let position = match changes.last() {
-        None => "before any change".to_string(),
-        Some(last) => match changes.iter().filter(|change| *change == last).count() {
-            1 => format!("after {last}"),
-            nth => format!("after {last} #{nth}"),
-        },
-    };
-    match input {
-        Some(input) => format!("in {}, {position}", name(steps, own[input])),
-        None => position,
+
+    /// The place of the point with this index. `has_effect` says whether the fault lets its own call work.
+    pub fn of(&self, index: usize, has_effect: bool) -> String {
+        let Places { run, steps, is_of_timer } = self;
+        let points = steps.points;
+        let counts = |it: &usize| {
+            points[*it].node == points[index].node && (is_of_timer[index] || !is_of_timer[*it])
+        };
+        let own = Vec::from_iter((0..=index).filter(counts));
+        let is_input =
+            |it: &usize| steps.step_of(*it).is_some_and(|step| steps.list[step].is_input);
+        let input = own.iter().rposition(is_input);
+        let is_pause = |pair: &[usize]| points[pair[1]].at_ns - points[pair[0]].at_ns >= PAUSE_NS;
+        let start =
+            input.unwrap_or_else(|| own.windows(2).rposition(is_pause).map_or(0, |at| at + 1));
+        let changes = changes(run, steps, &own[start..own.len() - usize::from(!has_effect)]);
+        let position = match changes.last() {
+            None => "before any change".to_string(),
+            Some(last) => match changes.iter().filter(|change| *change == last).count() {
+                1 => format!("after {last}"),
+                nth => format!("after {last} #{nth}"),
+            },
+        };
+        match input {
+            Some(input) => format!("in {}, {position}", name(steps, own[input])),
+            None => position,
+        }
     }
 }
 
@@ -54,14 +75,12 @@ fn timer_steps(run: &Points, steps: &Steps, node: &str) -> BTreeSet<String> {
     let count_of =
         |step: &Step| step.points.iter().filter(|it| steps.points[**it].node == node).count();
     let inputs = steps.list.iter().filter(|step| step.is_input).map(count_of).max().unwrap_or(0);
+    let in_load = counted(steps.points.iter().filter(|it| it.node == node).map(Point::name));
     let late = run.after_break.iter().filter(|it| it.node == node && !ends_transaction(it));
-    let mut seen = BTreeSet::new();
+    let mut late = counted(late.map(Point::name));
     // The last input also comes after a break, but only once.
-    let repeated = late.map(Point::name).filter(|name| !seen.insert(name.clone()));
-    let is_rare = |name: &String| {
-        steps.points.iter().filter(|it| it.node == node && it.name() == *name).count() < inputs
-    };
-    repeated.filter(is_rare).collect()
+    late.retain(|name, count| *count > 1 && in_load.get(name).map_or(0, |it| *it) < inputs as u64);
+    late.into_keys().collect()
 }
 
 /// The names of the changes that a node makes at these points.
@@ -69,10 +88,11 @@ fn changes(run: &Points, steps: &Steps, indices: &[usize]) -> Vec<String> {
     let points = steps.points;
     let mut changes: Vec<String> = Vec::new();
     let mut previous: Option<usize> = None;
-    let changing = indices.iter().copied().filter(|index| changes_something(&points[*index]));
-    for index in changing.clone() {
+    let mut latest_at_server: BTreeMap<Option<&str>, usize> = BTreeMap::new();
+    for index in indices.iter().copied().filter(|index| changes_something(&points[*index])) {
         let point = &points[index];
         let before = previous.replace(index);
+        let write = latest_at_server.insert(host_of(point), index);
         if let Some(commit) = run.commit_at(point) {
             // Until then, SQLite would roll it back.
             if point.at_ns == commit.decided_ns {
@@ -80,9 +100,6 @@ fn changes(run: &Points, steps: &Steps, indices: &[usize]) -> Vec<String> {
             }
         } else if ends_transaction(point) {
             // A transaction that has only read changes nothing.
-            let is_to_same_server =
-                |it: &usize| *it < index && host_of(&points[*it]) == host_of(point);
-            let write = changing.clone().rfind(is_to_same_server);
             if let Some(write) = write.filter(|it| !ends_transaction(&points[*it])) {
                 changes.push(format!("{} of {}", name(steps, index), name(steps, write)));
             }

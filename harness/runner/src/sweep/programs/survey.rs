@@ -3,7 +3,7 @@
 use super::choice::Circumstances;
 use super::fault::{FaultForm, SweepScope, SweptFault, SweptFaultKind};
 use super::impact::{CallImpact, READS, host_of, is_lock, lasts};
-use super::place::place_of;
+use super::place::Places;
 use aftermath_application::targets::inputs::RelatedInputs;
 use aftermath_application::targets::late::LoadTiming;
 use aftermath_core::faults::Keeps;
@@ -49,6 +49,9 @@ pub struct PointSurvey<'a> {
     /// The circumstances of its points for all faults but overlaps, and those for overlaps.
     pub circumstances: Circumstances<'a>,
     of_overlaps: Circumstances<'a>,
+    places: Places<'a>,
+    /// For each point.
+    impacts: Vec<CallImpact>,
     nodes: &'a BTreeSet<String>,
     /// The nodes that can lose power.
     with_disk: BTreeSet<&'a str>,
@@ -81,6 +84,8 @@ impl<'a> PointSurvey<'a> {
             steps,
             circumstances: all.for_failures(),
             of_overlaps: all.for_overlaps(),
+            places: Places::new(points, steps),
+            impacts: CallImpact::of_all(steps.points, roles),
             nodes,
             with_disk,
             gets_requests: points.list.iter().any(|point| is_from_client(point, roles)),
@@ -243,7 +248,7 @@ impl<'a> PointSurvey<'a> {
                 (FaultForm::Idle, Some(server)) => {
                     format!("idle, with a restart of {}", self.observed.roles.role(server))
                 }
-                _ => place_of(run, self.steps, index, has_effect),
+                _ => self.places.of(index, has_effect),
             },
             point: point.clone(),
             role: step.role.clone(),
@@ -281,8 +286,9 @@ impl<'a> PointSurvey<'a> {
     pub fn impact(&self, step: &Step, kind: SweptFaultKind, index: usize) -> CallImpact {
         let (points, roles) = (self.steps.points, self.observed.roles);
         // A reply counts as its request.
-        let request = step.points.iter().rfind(|it| **it <= index).copied().unwrap_or(index);
-        let impact = CallImpact::of(points, request, roles);
+        let earlier = &step.points[..step.points.partition_point(|it| *it <= index)];
+        let request = earlier.last().copied().unwrap_or(index);
+        let impact = self.impacts[request];
         if kind == SweptFaultKind::Overlap {
             // A race needs a change that rests on an earlier read. Reads of files are no points.
             let may_race = match points[index].action {
@@ -318,7 +324,7 @@ impl<'a> PointSurvey<'a> {
         own.sort_unstable();
         let start = own.iter().position(|(_, is_input)| *is_input);
         let mut later = own[start.unwrap_or(0)..].iter().map(|(index, _)| *index);
-        let change = later.find(|index| lasts(points, *index, roles));
+        let change = later.find(|index| lasts(points, *index, &self.impacts));
         let is_from_server =
             |index: &usize| host_of(&points[*index]).is_some_and(|host| roles.is_server(host));
         let arrival = start.map(|start| own[start].0).filter(is_from_server);
