@@ -265,7 +265,7 @@ pub fn standing(finding: &Finding) -> String {
 
 /// Why a sweep has not held although none of its runs shows that, as a clause.
 pub fn doubt(table: &StepTable) -> Option<String> {
-    if table.status() != Status::Inconclusive {
+    if table.outcome_beyond_baseline().status() != Status::Inconclusive {
         None
     } else if let Some(file) = table.edited_file {
         Some(format!(

@@ -8,6 +8,7 @@
 //! | `races` | requests that overlap |
 //! | `production` | calls that fail, deploys, late steps, and slow or dead programs |
 //! | `long_faults` | outages, restarts of servers, and work that is given up |
+//! | `recoveries` | recoveries and timers that a sweep must not miss |
 //! | `schedulers` | periodic jobs |
 //! | `refusals` | inputs that are refused after a crash |
 //! | `resends` | how long a run waits for a total that a resent input may have changed |
@@ -47,6 +48,7 @@ mod production;
 mod project;
 mod races;
 mod recipe;
+mod recoveries;
 mod recovery_times;
 mod refusals;
 mod resends;

@@ -12,7 +12,8 @@ use crate::format::record::{Record, Status};
 use crate::summary::progress::Progress;
 use crate::summary::symptom::Symptom;
 use crate::words::step_run::{
-    ERROR_REPLY, Effect, Ending, LONG_CRASH, LOST_REPLY, LOST_REQUEST, OUTAGE, OVERLAP, SLOW_CALL,
+    ERROR_REPLY, Effect, Ending, LONG_CRASH, LOST_REPLY, LOST_REQUEST, OUTAGE, OVERLAP,
+    RESTART_ERROR, SLOW_CALL,
 };
 use aftermath_units::sorting::sort_by_key;
 use std::collections::BTreeSet;
@@ -31,7 +32,7 @@ const COLUMN_ORDER: [&str; 13] = [
     OUTAGE,
     SLOW_CALL,
     LONG_CRASH,
-    "restart-error",
+    RESTART_ERROR,
 ];
 
 /// How a sweep has ended, from the best to the worst.
@@ -67,6 +68,8 @@ pub struct StepTable<'a> {
     pub singles: Vec<StepRow<'a>>,
     /// The runs that have two faults, by the step of the second.
     pub pairs: Vec<StepRow<'a>>,
+    /// Whether one of those begins with another fault than `restart-error`, which always makes pairs.
+    pub has_asked_pair: bool,
     /// The number of planned runs with two faults that have no record.
     pub missing_pairs: u64,
     /// The number of runs whose recovery no second fault could try to its end.
@@ -178,10 +181,12 @@ impl<'a> StepTable<'a> {
             || self.untried_cells() > 0
     }
 
-    /// Whether second faults were asked for, and none has followed any of the planned runs. A part
-    /// of a sweep cannot tell, because the other parts may have some.
+    /// Whether second faults or only `restart-error` were asked for, and no second fault has followed. A
+    /// part of a sweep cannot tell, because the other parts may have some.
     pub fn lacks_pairs(&self) -> bool {
-        self.has_second_faults && self.pairs.is_empty() && !self.is_incomplete()
+        let has_only_crashes = columns(&self.singles) == [RESTART_ERROR] && self.pairs.is_empty();
+        (has_only_crashes || self.has_second_faults && !self.has_asked_pair)
+            && !self.is_incomplete()
     }
 
     /// How the sweep of the case has ended. The terminal, the files and the exit code all come from

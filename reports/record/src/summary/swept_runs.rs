@@ -10,7 +10,7 @@ use crate::summary::progress::Progress;
 use crate::summary::step_table::{StepCell, StepOutcome, StepRow, StepTable};
 use crate::summary::symptom::Symptom;
 use crate::words::distinct;
-use crate::words::step_run::{Ending, cause_without_numbers, effects};
+use crate::words::step_run::{Ending, RESTART_ERROR, cause_without_numbers, effects};
 use aftermath_units::sorting::sort_by_key;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -25,6 +25,8 @@ pub(crate) struct SweptRuns {
     singles: BTreeMap<Place, Trials>,
     /// The runs with two faults, by the place of the second.
     pairs: BTreeMap<Place, Trials>,
+    /// Whether one of those begins with another fault than `restart-error`.
+    has_asked_pair: bool,
     /// The number of runs with two faults that the runs with one have announced.
     planned_pairs: u64,
     /// The number of runs whose recovery no second fault could try to its end.
@@ -90,6 +92,8 @@ impl SweptRuns {
         for note in &history.notes {
             *self.notes.entry(note.clone()).or_default() += 1;
         }
+        self.has_asked_pair |=
+            matches!(&history.steps.trial[..], [first, _, ..] if first.fault != RESTART_ERROR);
         let cells = if history.steps.trial.len() > 1 { &mut self.pairs } else { &mut self.singles };
         cells
             .entry(place)
@@ -117,6 +121,7 @@ impl SweptRuns {
             first_run: self.first_runs.values().next(),
             singles: with_trials(planned_rows(&plans), &self.singles),
             pairs,
+            has_asked_pair: self.has_asked_pair,
             missing_pairs: self.planned_pairs.saturating_sub(done_pairs),
             missed_recoveries: self.missed_recoveries,
             has_second_faults: plans.iter().any(|plan| plan.has_second_faults),

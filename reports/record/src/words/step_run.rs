@@ -26,6 +26,8 @@ pub const SLOW_CALL: &str = "slow-call";
 pub const OUTAGE: &str = "outage";
 /// The name that a sweep gives to a crash that lasts for minutes.
 pub const LONG_CRASH: &str = "long-crash";
+/// The name that a sweep gives to a crash after which one call of the restart fails.
+pub const RESTART_ERROR: &str = "restart-error";
 
 /// The `manner` of a server's restart that comes when its clients have nothing to do.
 pub const WHILE_IDLE: &str = "while idle";

@@ -164,7 +164,8 @@ fn write_result(
 
 fn exit(args: &SweepArgs, report: &Report, is_cut_short: bool) -> Exit {
     let tables = Vec::from_iter(report.rows.iter().filter_map(Row::step_table));
-    let has_no_pair = args.second && tables.iter().all(|table| table.pairs.is_empty());
+    let has_no_pair =
+        args.second && tables.iter().all(|table| table.has_second_faults && !table.has_asked_pair);
     if has_no_pair {
         complain(NO_PAIR);
     }

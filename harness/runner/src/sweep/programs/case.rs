@@ -172,8 +172,11 @@ impl<'a> CaseSweep<'a> {
             plan.add_unsurveyed(&timer.steps);
         }
         self.observe(&survey.first_run, |observed| plan.finish(observed, &self.settings.scope));
-        plan.table.has_second_faults = !self.settings.second_kinds.is_empty();
-        if !plan.table.has_second_faults {
+        let CaseSweepSettings { first_kinds, second_kinds, .. } = &self.settings;
+        // The pairs of `restart-error` are made in any sweep, and do not count as those of `--second`.
+        plan.table.has_second_faults =
+            first_kinds.iter().any(|kind| *kind != SweptFaultKind::RestartError);
+        if second_kinds.is_empty() {
             plan.table.not_tried.push("the steps of a restart: add --second".to_string());
         }
         if self.drops_faults {
@@ -200,10 +203,18 @@ impl<'a> CaseSweep<'a> {
         must_stop: impl Fn() -> bool + Sync,
     ) {
         let Some(application) = &self.spec.application else { return };
+        let obstacle = OnceLock::new();
         let run_with = |timing| {
-            let run = || self.run(&self.case_timed(timing), 0, &RealRuns::default()).1;
+            if must_stop() {
+                return None;
+            }
+            let (_, run) = self.run(&self.case_timed(timing), 0, &RealRuns::default());
+            if let Some(why) = &run.impossible {
+                obstacle.get_or_init(|| why.lines().next().unwrap_or_default().to_string());
+                return None;
+            }
             // A run that aftermath has failed to make is empty.
-            (!must_stop()).then(|| (timing, run())).filter(|(_, run)| *run != Recorded::default())
+            (run != Recorded::default()).then_some((timing, run))
         };
         let meet = |index: usize| {
             let timer = &survey.timers[index];
@@ -216,6 +227,8 @@ impl<'a> CaseSweep<'a> {
         let runs = in_order(survey.timers.len(), jobs, meet, Option::is_none);
         if runs.iter().any(Option::is_none) || oversight::are_runs_abandoned() {
             survey.plan.table.has_failed_survey = !must_stop();
+            let why = obstacle.get().map(|why| format!("the steps of a timer, because {why}"));
+            survey.plan.table.not_tried.extend(why);
             return;
         }
         let scope = &self.settings.scope;
@@ -264,12 +277,6 @@ impl<'a> CaseSweep<'a> {
             if tried.misses_recovery {
                 history.notes.push(LATE_RECOVERY.to_string());
             }
-            if matches!(trials, [only] if only.kind == SweptFaultKind::RestartError)
-                && tried.record.status == Status::Held
-                && tried.seconds.is_empty()
-            {
-                history.notes.push(NO_FAILED_CALL.to_string());
-            }
             describe(&mut history.steps, trials, &secrets);
             if let [trial @ SweptFault { form: FaultForm::Idle, .. }] = trials {
                 history.steps.faults.extend(idle_restart(trial, &run, &secrets));
@@ -305,7 +312,7 @@ impl<'a> CaseSweep<'a> {
         loop {
             tried.misses_recovery = self.observe(&run, |it| {
                 let recovery = RecoveryRun::new(plan, it, &first.point);
-                if fails_calls { !recovery.is_back() } else { recovery.outlasts_load() }
+                if fails_calls { recovery.has_late_call() } else { recovery.outlasts_load() }
             });
             if !tried.misses_recovery {
                 break;
@@ -325,7 +332,13 @@ impl<'a> CaseSweep<'a> {
             }
         });
         // Only `--second` promises to try the whole recovery.
-        tried.misses_recovery &= !fails_calls;
+        if fails_calls && let Some(history) = &mut tried.record.history {
+            if std::mem::take(&mut tried.misses_recovery) {
+                history.notes.push(LATE_RECOVERY.to_string());
+            } else if trials.is_empty() {
+                history.notes.push(NO_FAILED_CALL.to_string());
+            }
+        }
         tried.seconds = trials.into_iter().map(|trial| SweptFault { after_ns, ..trial }).collect();
     }
 
@@ -443,10 +456,11 @@ const HIDDEN_DUPLICATES: &str = "a value that is written twice is read once, so 
 const NOT_REPEATED: &str = "the run differed from the one that it was planned from before its \
     fault came, so the programs do not repeat exactly, and a replay may differ too";
 
-/// The note of a trial whose recovery has outlasted the longest load.
+/// The note of a `restart-error` that has found no call to fail.
 const NO_FAILED_CALL: &str =
     "restart-error was only a crash, since the node made no call of a recovery that could fail";
 
+/// The note of a trial whose recovery has outlasted the longest load.
 const LATE_RECOVERY: &str = "the node was still recovering, or still making new steps, when the \
     load ended, so no second fault tried that part of the recovery; raise `workload.after`";
 

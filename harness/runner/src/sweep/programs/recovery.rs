@@ -40,8 +40,18 @@ impl<'a> RecoveryRun<'a> {
         !self.is_back() || late.any(|point| !self.plan.knows(point))
     }
 
+    /// Whether the failed node may make a call of its recovery after the load, as a delayed reaper does.
+    pub fn has_late_call(&self) -> bool {
+        let is_new = |point: &&Point| {
+            let is_known = self.plan.knows(point) || self.later().any(|(_, it)| is_same(it, point));
+            point.node == self.first.node && !is_known
+        };
+        let mut late = self.points.after_load.iter().filter(is_new);
+        !self.is_back() || late.any(|it| matches!(it.action, Action::Send(_)) && !only_prepares(it))
+    }
+
     /// Whether the failed node has done any of its usual work again during the load.
-    pub fn is_back(&self) -> bool {
+    fn is_back(&self) -> bool {
         self.later().any(|(_, point)| self.is_usual_step_of_failed_node(point))
     }
 
@@ -118,4 +128,8 @@ impl<'a> RecoveryRun<'a> {
         }
         own
     }
+}
+
+fn is_same(one: &Point, other: &Point) -> bool {
+    one.node == other.node && one.name() == other.name()
 }

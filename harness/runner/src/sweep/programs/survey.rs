@@ -324,7 +324,18 @@ impl<'a> PointSurvey<'a> {
         own.sort_unstable();
         let start = own.iter().position(|(_, is_input)| *is_input);
         let mut later = own[start.unwrap_or(0)..].iter().map(|(index, _)| *index);
-        let change = later.find(|index| lasts(points, *index, &self.impacts));
+        let run = self.observed.points;
+        let is_of_sqlite =
+            |path: &str| ["-wal", "-shm", "-journal"].iter().any(|it| path.ends_with(it));
+        let change =
+            later.find(|index| match (run.commit_at(&points[*index]), &points[*index].action) {
+                // Until then, SQLite would roll the transaction back.
+                (Some(commit), _) => points[*index].at_ns == commit.decided_ns,
+                (None, Action::File(_, path)) if is_of_sqlite(path) && !run.commits.is_empty() => {
+                    false
+                }
+                (None, _) => lasts(points, *index, &self.impacts),
+            });
         let is_from_server =
             |index: &usize| host_of(&points[*index]).is_some_and(|host| roles.is_server(host));
         let arrival = start.map(|start| own[start].0).filter(is_from_server);
