@@ -55,6 +55,16 @@ fn a_retry_after_an_hour_is_late_and_not_lost() {
 
 #[test]
 #[ignore = "gate"]
+fn work_under_a_lease_of_an_hour_is_stuck_only_with_a_short_drain_time() {
+    let project = worker("leases", "");
+    let options = ["--faults", "process-crash", "--step", "POST /mails", "--limit", "1"];
+    assert!(sweep(&project, &options, 3).contains("raise `drain_within` to wait for that"));
+    project.edit("app.toml", "drain_within = \"3s\"", "");
+    sweep(&project, &options, 0);
+}
+
+#[test]
+#[ignore = "gate"]
 fn the_table_of_times_leaves_out_the_long_faults() {
     let options = ["--faults", "process-crash,long-crash", "--step", "POST /mails", "--all"];
     let printed = sweep(&worker("patient", ""), &options, 0);

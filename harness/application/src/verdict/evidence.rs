@@ -3,8 +3,9 @@
 use crate::compare::flows::never_accepted;
 use crate::compare::given_up;
 use crate::expect::expectation::ExpectedOutputs;
+use crate::expect::places::dropping_line;
 use crate::rows::wording;
-use aftermath_core::application::{OutputLog, RefusedKey};
+use aftermath_core::application::{Output, OutputLog, RefusedKey};
 use aftermath_core::cluster::ClusterSpec;
 use aftermath_core::points::{Action, FileChange, Point};
 use aftermath_core::workload::{LongOutage, Recorded};
@@ -18,7 +19,15 @@ use std::collections::BTreeSet;
 /// The work that the servers hold at the end of a run, as phrases that begin with a count.
 pub fn held_work(run: &Recorded, expectation: &ExpectedOutputs) -> Vec<(u64, String)> {
     let work = run.application.holdings.beyond(&expectation.normal_holdings);
-    work.into_iter().map(|(what, count)| (count, wording::held(count, &what))).collect()
+    // "rows of `jobs` with sent = false at db1" says nothing new beside "rows of `jobs` at db1".
+    let is_part = |what: &str| {
+        let whole = what.split_once(" with ").zip(what.rsplit_once(" at "));
+        whole.is_some_and(|((rows, _), (_, server))| {
+            work.contains_key(&format!("{rows} at {server}"))
+        })
+    };
+    let distinct = work.iter().filter(|(what, _)| !is_part(what));
+    distinct.map(|(what, count)| (*count, wording::held(*count, what))).collect()
 }
 
 /// Whether rows may still have been on their way when the run ended.
@@ -98,13 +107,27 @@ pub fn collect(spec: &ClusterSpec, run: &Recorded, expectation: &ExpectedOutputs
         rejection: observation.sent.iter().find_map(|sent| sent.error.clone()),
         delivered: observation.outputs.iter().map(|log| log.rows.len() as u64).sum(),
         after_healing,
-        pending: observation
-            .quiet_for_ns
-            .is_none()
-            .then(|| "the outputs kept changing".to_string()),
+        pending: observation.quiet_for_ns.is_none().then(|| what_kept_changing(spec, run)),
         stuck,
         undecided: run.doubts.clone(),
         uncounted_inputs: None,
+    }
+}
+
+/// Names the output that was the last to change in a run that never became quiet.
+fn what_kept_changing(spec: &ClusterSpec, run: &Recorded) -> String {
+    let outputs = spec.application.iter().flat_map(|it| &it.outputs);
+    let last_changes = outputs
+        .zip(&run.application.outputs)
+        .filter_map(|(output, log)| Some((output, log.changes.last()?.at_ns)));
+    match last_changes.max_by_key(|(_, at_ns)| *at_ns) {
+        Some((Output { name, is_discovered, .. }, at_ns)) if at_ns > run.length_ns / 2 => {
+            let line = dropping_line(name);
+            let advice =
+                if *is_discovered { format!(" (for a log, write {line})") } else { String::new() };
+            format!("the output `{name}` kept changing{advice}")
+        }
+        _ => "the outputs or the servers kept changing".to_string(),
     }
 }
 
@@ -150,14 +173,9 @@ fn stuck(spec: &ClusterSpec, run: &Recorded, held: Vec<String>, quiet_ns: Nanos)
     };
     let has_faults = run.faults.iter().any(|fault| fault.at.is_some());
     let judgement = if has_faults { "; this is probably a bug, but" } else { ", but" };
-    let longer = if quiet_ns < LongOutage::AMPLE_NS {
-        "raise `drain_within` to wait for that, or "
-    } else {
-        ""
-    };
     format!(
         "work is stuck: the servers still held {}, and nothing had moved for {}{judgement} a longer \
-         timeout may yet free it; {longer}{remedy}",
+         timeout may yet free it; raise `drain_within` to wait for that, or {remedy}",
         list(held),
         time(quiet_ns as f64)
     )

@@ -2,6 +2,7 @@
 
 import os
 import socket
+import threading
 import time
 
 DESIGN = os.environ["DESIGN"]
@@ -63,7 +64,11 @@ def mail(job):
 
 
 try:
-    redis("LMOVE", "active", "jobs", "RIGHT", "LEFT")
+    recovery = ("LMOVE", "active", "jobs", "RIGHT", "LEFT")
+    if DESIGN == "leases":
+        threading.Timer(3600, redis, recovery).start()
+    else:
+        redis(*recovery)
 except OSError:
     if DESIGN != "skips-recovery":
         raise

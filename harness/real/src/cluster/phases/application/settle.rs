@@ -9,6 +9,7 @@
 //! | the same with other values, after an input was resent | the quiet time, if the plan allows that |
 //! | a row is missing, or a server holds something unusual | the drain time |
 //! | after a short drain time, a row would count as lost, or a node keeps failing | the default drain time |
+//! | after the default drain time, work would count as stuck | over an hour |
 //! | after an outage of minutes, a row would count as lost, or work as stuck | over an hour |
 //! | something keeps changing | several drain times, and then the run shows nothing |
 
@@ -37,7 +38,7 @@ const WORK_PAUSE: Duration = Duration::from_secs(15);
 /// A node that has run for this long since its last failure does not fail at every start.
 const HAS_STARTED_AFTER: Duration = Duration::from_secs(2);
 
-/// A program whose calls have failed for minutes may wait this long before it tries again.
+/// A lease may last this long, and so may the backoff of a program whose calls have failed for minutes.
 const LONG_BACKOFF: Duration = Duration::from_secs(65 * 60);
 
 /// A run waits for at most so many drain times, and a reference run for so many quiet times.
@@ -95,7 +96,7 @@ pub fn settle(progress: &Progress) -> Result<()> {
 }
 
 /// The longer wait of a run that would accuse a program which may only be slow. Work that a server still
-/// holds accuses nobody, but after a long fault it is likely to wait for a backoff.
+/// holds accuses nobody, so a short drain time is extended for it only after a long fault.
 fn confirming_wait(progress: &Progress) -> Option<Duration> {
     let Progress { run, plan, .. } = progress;
     if !run.spec.deterministic || plan.is_reference {
@@ -107,6 +108,8 @@ fn confirming_wait(progress: &Progress) -> Option<Duration> {
     let lacks_rows = !has_met_goals(progress);
     let wait = if run.nodes.iter().any(is_failing) {
         ample
+    } else if has_work && run.plan.drain_ns >= LongOutage::AMPLE_NS && !has_given_up(progress) {
+        LONG_BACKOFF
     } else if run.plan.faults.iter().any(HostFault::is_long) && (has_work || lacks_rows) {
         if had_outage(run) && !has_given_up(progress) { LONG_BACKOFF } else { ample }
     } else if lacks_rows && !has_work {
