@@ -284,6 +284,23 @@ fn a_first_run_that_did_not_hold_is_explained_as_usual() {
 }
 
 #[test]
+fn each_output_in_doubt_is_explained_once() {
+    let mut records = held_sweep("correct");
+    for record in &mut records[1..3] {
+        record.status = Status::Inconclusive;
+        record.reasons =
+            ["log", "builds"].map(|name| format!("the output `{name}` has a further row")).into();
+    }
+    let text = unwrapped(&terminal(&records));
+    assert_eq!(text.matches("also inconclusive: the output `builds` has").count(), 1, "{text}");
+    assert!(!text.contains("also inconclusive: the output `log`"), "{text}");
+    records.truncate(1);
+    records[0].status = Status::Inconclusive;
+    records[0].reasons = vec!["the index is binary".into(), "the queue is binary".into()];
+    assert_says(&terminal(&records), "the queue is binary");
+}
+
+#[test]
 fn ordinary_runs_of_a_swept_case_keep_a_row_of_their_own() {
     let mut records = held_sweep("correct");
     records.extend((0..3).map(|seed| ordinary("correct", seed)));

@@ -361,6 +361,12 @@ pub(crate) fn notes_on_results(row: &Row) -> Vec<String> {
         let count = row.count(Status::Inconclusive);
         let because = if count > 1 { ", for example because " } else { ": " };
         notes.push(format!("inconclusive in {}{because}{why}", of_runs(count, row)));
+        // Each obstacle that is not shown would cost the user a further attempt.
+        if runs.ended_a_sweep
+            && let Some(first_run) = runs.inconclusive()
+        {
+            notes.extend(first_run.reasons.iter().filter(|reason| *reason != why).cloned());
+        }
     } else if !runs.unchecked.is_empty() {
         let names = list(runs.unchecked.iter().map(|name| format!("`{name}`")).collect());
         notes.push(format!("expected, but not measured in every run: {names}"));

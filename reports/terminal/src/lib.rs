@@ -29,6 +29,7 @@ pub mod caveats;
 pub mod cells;
 pub mod columns;
 mod contrast;
+mod doubts;
 mod engine_notes;
 mod excuses;
 pub mod explain;

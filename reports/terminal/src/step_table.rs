@@ -1,6 +1,7 @@
 //! The words for a table of steps: its headline, its cells, its findings and what was not tried.
 //! The terminal, Markdown, JUnit and the page all use them.
 
+use crate::doubts;
 use crate::history_summary::late_note;
 use aftermath_record::format::history::kind;
 use aftermath_record::format::program_steps::{CallSource, SourceLine};
@@ -389,7 +390,8 @@ pub fn notes(row: &Row, table: &StepTable) -> Vec<String> {
 
 /// Those of the [`notes`] that say what the runs themselves have met.
 pub fn caveats(row: &Row, table: &StepTable) -> Vec<String> {
-    let mut notes = repeated_work(table);
+    let mut notes = doubts::further(table);
+    notes.extend(repeated_work(table));
     if let Some(history) = table.first_run.and_then(|record| record.history.as_deref()) {
         let of_first_run = words::history::notes(history).into_iter();
         notes.extend(of_first_run.map(|note| format!("without faults: {note}")));

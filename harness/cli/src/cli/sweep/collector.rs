@@ -70,7 +70,12 @@ impl RunCollector<'_> {
     }
 
     fn announce(&self, case: usize, record: &Record, collected: &mut CollectedRuns) {
-        let Some(sentence) = step_run::finding(record) else { return };
+        let Some(mut sentence) = step_run::finding(record) else { return };
+        if let Some(place) = sentence.strip_suffix(": inconclusive")
+            && let Some(reason) = step_run::open_reason(record)
+        {
+            sentence = format!("{place}: {}", reason.lines().next().unwrap_or_default());
+        }
         let known = collected.announced.len();
         collected
             .announced
