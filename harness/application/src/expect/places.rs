@@ -35,7 +35,12 @@ pub fn of(stores: Vec<&Store>) -> Vec<Place> {
     }
     let mut places = Vec::new();
     for store in merged {
-        places.push(Place { name: free_name(&store.name, &places), store });
+        let is_on_other_role = |it: &Place| it.store.name == store.name && it.store.on != store.on;
+        let mut name = free_name(&store.name, &places);
+        if places.iter().any(is_on_other_role) {
+            name = free_name(&format!("{} {}", store.on, free_name(&store.name, &[])), &places);
+        }
+        places.push(Place { name, store });
     }
     places
 }
@@ -82,6 +87,10 @@ fn free_name(store: &str, taken: &[Place]) -> String {
     let path = store.split_once(" /").map_or(store, |(_, path)| path);
     let mut words = wording::words_in(path);
     words.retain(|word| word.is_ascii() && word != "v");
+    // The end of a long path says the most.
+    while words.len() > 1 && words.join("_").len() > NAME_MAX {
+        words.remove(0);
+    }
     let mut stem = words.join("_");
     stem.truncate(NAME_MAX);
     // The folder of a run has a `history.jsonl` of its own.
@@ -101,6 +110,20 @@ mod tests {
     fn patterns<const N: usize>(files: [&str; N]) -> Vec<String> {
         let stores = files.map(|file| Store::of_size(file, Source::Files(file.into()), 1));
         of(stores.iter().collect()).into_iter().map(|place| place.store.name).collect()
+    }
+
+    #[test]
+    fn the_second_of_two_namesakes_is_named_after_its_role() {
+        let log = Store::of_size("app.log", Source::Files("app.log".into()), 1);
+        let stores = ["web", "worker"].map(|role| Store { on: role.to_string(), ..log.clone() });
+        let names = Vec::from_iter(of(stores.iter().collect()).into_iter().map(|it| it.name));
+        assert_eq!(names, ["app_log", "worker_app_log"]);
+    }
+
+    #[test]
+    fn a_long_name_keeps_its_last_words() {
+        let name = free_name("data/indexers/issues.bleve/store/root.bolt", &[]);
+        assert_eq!(name, "indexers_issues_bleve_store_root_bolt");
     }
 
     #[test]
