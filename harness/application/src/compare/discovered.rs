@@ -18,14 +18,11 @@ use crate::guesses::NameGuess;
 use crate::plan::ReferenceVariation;
 use crate::plan::references::final_rows;
 use crate::rows::differences::{RowDifferences, WrongRow, differing_columns, keyed};
-use crate::rows::wording;
+use crate::rows::wording::{self, NAMING_CELL_MAX};
 use aftermath_core::application::cells::EXPIRES;
 use aftermath_core::application::{Output, OutputLog, Row, Source, View};
 use aftermath_record::words::plural;
 use std::collections::BTreeSet;
-
-/// A longer cell, such as the hash of a password, does not help to tell which row is meant.
-const NAMING_CELL_MAX: usize = 40;
 
 /// One discovered output of a run.
 pub struct DiscoveredOutput<'a> {
@@ -73,9 +70,10 @@ impl DiscoveredOutput<'_> {
         if let Some(row) = found.unexpected.iter().find(|row| !initial.contains(*row)) {
             *doubt = Some(format!(
                 "has a row that no run without faults has ({}); if a fault may leave such rows, write \
-                 [outputs] that read only the others, or {}",
+                 [outputs] that read only the others, or {}, and otherwise {}",
                 wording::row(row),
-                dropping_line(name)
+                dropping_line(name),
+                self.ask_for_guarantee()
             ));
         }
         found.unexpected.retain(|row| initial.contains(row));
@@ -126,25 +124,28 @@ impl DiscoveredOutput<'_> {
         let repeated = view.reduce(final_rows(&twice, self.number));
         let is_by_repeat =
             repeated.contains(&wrong.observed) || (!is_initial && is_towards(wrong, &repeated));
+        let columns = differing_columns(&wrong.observed, &wrong.expected);
+        let quoted = columns.iter().map(|column| format!("{:?}", wording::column(column)));
+        let ignoring = format!(
+            "write {}.ignore = [{}] in [discovered]",
+            self.output().name,
+            Vec::from_iter(quoted).join(", ")
+        );
         if is_by_repeat {
             return Ok(Some(format!(
                 "has a row whose {text}, as it may be if an input takes effect twice; if that is \
-                 wrong, {}",
+                 right, {ignoring}, and otherwise {}",
                 self.ask_for_guarantee().replace(" or \"at-least-once\"", "")
             )));
         }
-        let columns = differing_columns(&wrong.observed, &wrong.expected);
         let right = self.comparison.with_copies(self.copies)?;
         let log = &right.application.outputs[self.number];
         let is_trace =
             !is_initial && columns.iter().all(|it| self.may_record_fault(view, log, wrong, it));
         Ok(is_trace.then(|| {
-            let quoted = columns.iter().map(|column| format!("{:?}", wording::column(column)));
             format!(
-                "has a row whose {text}, which may only record the fault; if so, write {}.ignore = [{}] \
-                 in [discovered], and otherwise {}",
-                self.output().name,
-                Vec::from_iter(quoted).join(", "),
+                "has a row whose {text}, which may only record the fault; if so, {ignoring}, and \
+                 otherwise {}",
                 self.ask_for_guarantee()
             )
         }))

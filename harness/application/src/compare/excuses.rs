@@ -15,7 +15,9 @@ use crate::expect::links::{colliding_times, moved_times};
 use crate::expect::shape::OutputShape;
 use crate::plan::ReferenceVariation;
 use crate::plan::references::final_rows;
-use crate::rows::differences::{RowDifferences, WrongRow, differing_columns, keyed, size};
+use crate::rows::differences::{
+    BrokenLink, RowDifferences, WrongRow, differing_columns, keyed, size,
+};
 use crate::rows::state::{OutputState, RowSlot, RowsByKey};
 use crate::rows::wording;
 use aftermath_core::application::{Compare, Row, View, counted};
@@ -29,10 +31,6 @@ const LENGTH_STEP_NS: Nanos = 120 * SECOND;
 
 /// So many of the last inputs before a fault may have been interrupted by it.
 const INTERRUPTED_MAX: usize = 2;
-
-const BY_ORDER: &str = "differs from the run without faults, in rows that also change with the \
-    order of the inputs; write `ordered = true` if the application must keep that order, and \
-    otherwise `ignore` the columns that depend on it";
 
 const BY_BATCHES: &str = "has the right elements in its lists, but in other lists or in another \
     order than any run without faults; write `ordered = true` if that is wrong, and otherwise read \
@@ -58,8 +56,9 @@ impl DifferenceExcuses<'_> {
     /// Returns why a reference run that it needs has no result.
     pub fn apply(&self, outputs: &mut [OutputDiff], right: &OutputState) -> Result<(), String> {
         for (number, compared) in self.group.iter().copied().zip(outputs) {
+            let doubt = by_order(&compared.differences);
             if self.excuse_order(number, &mut compared.differences)? {
-                compared.doubt = Some(BY_ORDER.to_string());
+                compared.doubt = Some(doubt);
             }
             self.excuse_constants(number, compared);
             self.excuse_links(number, compared);
@@ -115,7 +114,7 @@ impl DifferenceExcuses<'_> {
             for (number, compared) in self.group.iter().zip(outputs) {
                 let output = &self.comparison.outputs()[*number];
                 if !output.is_ordered && compared.differences.violations(output) > 0 {
-                    take_back_all(compared, BY_ORDER);
+                    take_back_all(compared, &by_order(&compared.differences));
                 }
             }
         }
@@ -306,6 +305,20 @@ impl DifferenceExcuses<'_> {
         if self.rows(number, &longer) != self.rows(number, &expectation.plain) {
             take_back_all(compared, BY_TIME);
         }
+        // An hourly job may move the time of its next visit.
+        let [longer, plain] = [&longer, &expectation.plain].map(|run| self.shape.state_of(run));
+        let is_by_time = |link: &BrokenLink| {
+            link.is_measure && !moved_times(&link.slot, &longer, &plain).is_empty()
+        };
+        if let Some(link) = compared.differences.links.iter().find(|link| is_by_time(link)) {
+            compared.doubt = Some(format!(
+                "has a row whose {}, but that time also moves in a run without faults that lasts as \
+                 long; if that is right, write ignore = [\"{}\"]",
+                link.text,
+                wording::column(&link.slot.column)
+            ));
+        }
+        compared.differences.links.retain(|link| !is_by_time(link));
         Ok(())
     }
 
@@ -343,6 +356,28 @@ fn repeats_a_number(plain: &RowsByKey, reversed: &RowsByKey, observed: &RowsByKe
             && values(observed, column).values().any(|count| *count > 1)
             && size(observed) <= size(plain)
     })
+}
+
+/// The doubt about differences that another order of the inputs may explain.
+fn by_order(found: &RowDifferences) -> String {
+    let of_wrong = found.wrong.iter().map(|wrong| (&wrong.observed, &wrong.expected));
+    let of_unexpected = found.unexpected.iter().filter_map(|row| {
+        let nearest = found.lost.iter().min_by_key(|lost| differing_columns(row, lost).len());
+        Some((row, nearest.filter(|lost| lost.len() == row.len())?))
+    });
+    let columns =
+        of_wrong.chain(of_unexpected).flat_map(|(one, other)| differing_columns(one, other));
+    let columns = BTreeSet::from_iter(columns);
+    let place = if columns.is_empty() {
+        String::new()
+    } else {
+        format!(" in {}", wording::columns(columns))
+    };
+    format!(
+        "differs from the run without faults{place}, in rows that also change with the order of the \
+         inputs; write `ordered = true` if the application must keep that order, and otherwise `ignore` \
+         the columns that depend on it or that measure a time"
+    )
 }
 
 fn take_back_all(compared: &mut OutputDiff, doubt: &str) {

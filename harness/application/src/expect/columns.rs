@@ -144,11 +144,12 @@ pub fn list_columns(view: &View, rows: &[Row]) -> ColumnNames {
     lists
 }
 
-/// The view that compares only the elements of an output's lists; `None` if it has none, or a key.
+/// The view that compares only the elements of an output's lists; `None` if it has a key, or no element.
 pub fn as_batches(view: &View, rows: &[Row]) -> Option<View> {
     let mut batched = View { is_batched: true, ..view.clone() };
     batched.lists.extend(list_columns(view, &view.reduce(rows)));
-    (view.compare == Compare::Multiset && !batched.lists.is_empty()).then_some(batched)
+    let has_elements = !batched.lists.is_empty() && !batched.unfold(rows).is_empty();
+    (view.compare == Compare::Multiset && has_elements).then_some(batched)
 }
 
 /// Adds the columns beside a list whose values depend on the batches, and whose sum does not, such as

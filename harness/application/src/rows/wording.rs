@@ -12,6 +12,9 @@ use aftermath_record::words::{distinct, list, plural};
 pub const READ_ALL_PAGES: &str = "ask for all rows in its URL, as with `?limit=1000`, or write \
     ignore = [\"$\"] if it has them all";
 
+/// A longer cell, such as the hash of a password, does not help to tell which row is meant.
+pub const NAMING_CELL_MAX: usize = 40;
+
 /// "n = 7", or "customer = ann, total = 12".
 pub fn row(row: &Row) -> String {
     if row.is_empty() {
@@ -21,13 +24,35 @@ pub fn row(row: &Row) -> String {
         return "the output as a whole".to_string();
     }
     // A generated value says nothing about which row is meant.
-    let cells = row.iter().filter(|(_, text)| !is_all_generated(text));
-    let cells: Vec<String> =
-        cells.map(|(name, text)| format!("{} = {text}", column(name))).collect();
+    let mut cells = Vec::from_iter(row.iter().filter(|(_, text)| !is_all_generated(text)));
     if cells.is_empty() {
         return "one with only generated values".to_string();
     }
-    shorten(cells.join(", "))
+    let joined = |cells: &[(&String, &String)]| {
+        let texts = cells.iter().map(|(name, text)| format!("{} = {text}", column(name)));
+        Vec::from_iter(texts).join(", ").replace('\n', " ")
+    };
+    let whole = joined(&cells);
+    if shorten(whole.clone()) == whole {
+        return whole;
+    }
+    cells.sort_by_key(|(_, text)| naming_rank(text));
+    shorten(joined(&cells))
+}
+
+/// A row that is too long for a sentence begins with the cells that are likeliest to tell it from others:
+/// short texts with a number, such as "Problem 2", and then other short texts.
+fn naming_rank(text: &str) -> u8 {
+    let has_letter = text.contains(char::is_alphabetic);
+    if ["", "0", "f", "t", "false", "true", "[]", "{}"].contains(&text) {
+        4
+    } else if text.len() > NAMING_CELL_MAX {
+        3
+    } else if !has_letter {
+        2
+    } else {
+        u8::from(!text.contains(|it: char| it.is_ascii_digit()))
+    }
 }
 
 /// The name of a column as the user knows it.
@@ -107,5 +132,13 @@ mod tests {
         };
         assert_eq!(of([("id", "*"), ("member", "ann")]), "member = ann");
         assert_eq!(of([("id", "*"), ("sent_at", "* *")]), "one with only generated values");
+    }
+
+    #[test]
+    fn a_wide_row_begins_with_what_tells_it_apart() {
+        let mut wide = Row::from_iter((0..30).map(|it| (format!("allows_{it}"), "f".to_string())));
+        wide.insert("body".into(), "a long\ntext ".repeat(30));
+        wide.insert("title".into(), "Problem 2".into());
+        assert!(row(&wide).starts_with("title = Problem 2, body = a long text"), "{}", row(&wide));
     }
 }

@@ -2,8 +2,8 @@
 //! which rows share it, may not.
 
 use super::cases::*;
-use super::model::{Applied, Model, Rows, World, row};
-use aftermath_core::application::Row;
+use super::model::{Applied, MS, Model, Rows, World, row};
+use aftermath_core::application::{Change, Row};
 use aftermath_core::workload::Recorded;
 use aftermath_record::record::{Record, Status};
 
@@ -492,4 +492,31 @@ fn a_token_that_no_input_replaces_must_stay() {
     };
     let record = Model::new("", accounts).judge_changed(&ALL, set(0, "token", Some(&uuid(9, 9))));
     assert_inconclusive(&record, "token for n = 3, orders = 6 was replaced");
+}
+
+#[test]
+fn rows_with_an_empty_list_are_no_batches() {
+    let steps: Rows = |world| with(world, "urls", |_, _| "[]".to_string());
+    let record = Model::new("", steps).judge_changed(&ALL, set(0, "n", Some("9")));
+    assert_broken(&record, [1, 0, 0, 1]);
+}
+
+#[test]
+fn a_time_that_an_hourly_job_moves_accuses_nobody() {
+    fn feeds(world: &World) -> Vec<Row> {
+        let next_check_s = if world.length_ms > 3_600_000 { 7_200 } else { 0 };
+        with(world, "next_check_at", |_, input| {
+            (1_798_758_000 + next_check_s + input.at_ms / 1_000).to_string()
+        })
+    }
+    let record = Model::new("", feeds).judge_changed(&ALL, |run| {
+        run.length_ns = 4_000_000 * MS;
+        let applied = ALL.map(|n| Applied { n, at_ms: 0 });
+        let rows =
+            feeds(&World { applied: &applied, seed: 0, first_serial: 1, length_ms: 4_000_000 });
+        let log = &mut run.application.outputs[0];
+        log.changes.push(Change { at_ns: 3_600_000 * MS, gap_ns: 50 * MS, rows: rows.clone() });
+        log.rows = rows;
+    });
+    assert_inconclusive(&record, "that time also moves in a run without faults");
 }
