@@ -135,6 +135,11 @@ impl Dependencies {
         changed.find(|path| read.contains(path) && !path.is_dir() && !is_own(path)).map(|it| &**it)
     }
 
+    /// The files of the machine that the programs have created or changed, and that are still there.
+    pub fn written_files(&self) -> impl Iterator<Item = &Path> {
+        self.written.iter().map(PathBuf::as_path).filter(|path| path.is_file())
+    }
+
     /// A file that the programs replace, or append to and read, so that it may carry state from run to run.
     pub fn file_with_state(&self) -> Option<&Path> {
         let read = self.files.keys().chain(&self.unsteady).filter(|it| it.access != Access::Looked);
