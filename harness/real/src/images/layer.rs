@@ -61,7 +61,9 @@ impl<'a> Unpacker<'a> {
     /// Applies one layer, which is a tar archive without compression.
     pub fn apply(&mut self, layer: &mut dyn Read) -> io::Result<()> {
         self.written.clear();
-        for entry in Archive::new(layer).entries()? {
+        // Docker accepts a layer that ends right after its last file. Its checksum shows any other cut.
+        let padded: &mut dyn Read = &mut layer.chain(&[0; 1024][..]);
+        for entry in Archive::new(padded).entries()? {
             let mut entry = entry?;
             let path = entry.path()?.into_owned();
             self.files += 1;

@@ -98,6 +98,14 @@ fn later_layers_replace_and_remove_files() {
 }
 
 #[test]
+fn a_layer_may_end_right_after_its_last_file() {
+    let scratch = Scratch::new();
+    let unpadded = &layer(&[(FILE, "a", "text")])[..512 + "text".len()];
+    Unpacker::new(&scratch.0.join("root"), Limits::USUAL).apply(&mut &*unpadded).unwrap();
+    assert_eq!(scratch.files("root"), ["a=text"]);
+}
+
+#[test]
 fn no_archive_reads_or_changes_a_file_outside_its_folder() {
     let scratch = Scratch::new();
     let outside = scratch.0.join("outside").display().to_string();
