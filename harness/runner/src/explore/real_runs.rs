@@ -24,6 +24,9 @@ use std::{fs, io, slice};
 /// The most characters of a user's text in the name of a folder.
 const NAME_MAX: usize = 60;
 
+/// The longest name of a file of a run that is kept as it is.
+const LOG_NAME_MAX: usize = 200;
+
 const RECORD_FILE: &str = "record.json";
 
 /// The real runs of one command. The default writes no files.
@@ -266,7 +269,7 @@ fn write(
     if let Ok(recorded) = &run.result {
         let secrets = subject.secrets();
         for (name, log) in &recorded.logs {
-            fs::write(folder.join(file_name(name)), mask_file(&secrets, log))?;
+            fs::write(folder.join(log_name(name)), mask_file(&secrets, log))?;
         }
         let history = write_json_lines(&recorded.history);
         fs::write(folder.join("history.jsonl"), mask_file(&secrets, history.as_bytes()))?;
@@ -305,6 +308,14 @@ fn run_folder(subject: &RecordedSubject, id: RunId) -> String {
     format!("{}/{}{stratum}", case_folder(subject), id.seed)
 }
 
+/// The name of a file of a run. Those of outputs often have underscores, and never spaces.
+fn log_name(name: &str) -> String {
+    let is_plain = name.starts_with(|c: char| c.is_ascii_alphanumeric())
+        && name.len() <= LOG_NAME_MAX
+        && name.chars().all(|c| c.is_ascii_alphanumeric() || "-._".contains(c));
+    if is_plain { name.to_string() } else { file_name(name) }
+}
+
 /// A user's text as one component of a path that needs no quoting. Spaces become underscores. If
 /// anything else has to change, a hash of the text keeps different texts apart.
 fn file_name(text: &str) -> String {
@@ -331,7 +342,9 @@ mod tests {
     fn plain_names_stay_readable() {
         assert_eq!(file_name("etcd"), "etcd");
         assert_eq!(file_name("serializable reads"), "serializable_reads");
-        assert_eq!(file_name("n1.log"), "n1.log");
+        assert_eq!(log_name("n1.log"), "n1.log");
+        assert_eq!(log_name("order_items.jsonl"), "order_items.jsonl");
+        assert!(!log_name("../order_items.jsonl").contains('/'));
         assert!(file_name("base, vars.READS=serializable").starts_with("base_vars.READS_serial"));
     }
 
