@@ -26,10 +26,11 @@ pub const READS: [&str; 16] = [
     "ZSCORE",
 ];
 
-/// The commands that only set up or test a connection or a transaction.
-const SETTINGS: [&str; 19] = [
+/// The commands that only set up or test a connection, a transaction or a statement.
+const SETTINGS: [&str; 20] = [
     "connect",
     "ping",
+    "prepare",
     "AUTH",
     "BEGIN",
     "CLIENT",
