@@ -94,7 +94,7 @@ mod wide {
         let update =
             "own.execute('update head set token = hex(randomblob(16))')\n        own.commit()";
         project.edit("shop.py", "own.commit()", update);
-        assert!(sweep(&project, "correct", 0).contains("generated in head"));
+        assert!(sweep(&project, "correct", 0).contains("of head are not compared"));
         sweep(&project, "buggy", 1);
     }
 

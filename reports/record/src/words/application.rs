@@ -97,7 +97,7 @@ pub const STUCK: &str = "work stuck";
 /// The note on the columns of an output that were not compared.
 pub fn left_out<'a>(output: &str, columns: impl IntoIterator<Item = &'a String>) -> String {
     let columns = list(columns.into_iter().map(|column| format!("`{column}`")).collect());
-    format!("generated in {output}, and so not compared by value: {columns}")
+    format!("the generated values in {columns} of {output} are not compared")
 }
 
 /// The note on the places that no output names.
