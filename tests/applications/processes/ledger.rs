@@ -116,6 +116,13 @@ mod wide {
 
     #[test]
     #[ignore = "wide"]
+    fn a_version_that_a_retry_raises_accuses_nobody() {
+        let reasons = sweep(&ledger("versions", ""), "correct", &AFTER_COMMITS, 3);
+        assert!(reasons.contains("may only record the fault"), "{reasons}");
+    }
+
+    #[test]
+    #[ignore = "wide"]
     fn neither_an_allowed_duplicate_nor_a_new_form_excuses_a_wrong_reply() {
         let options = ["--faults", "process-crash", "--step", "answer"];
         for (design, lines, reason) in [

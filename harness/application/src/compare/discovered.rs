@@ -151,8 +151,8 @@ impl DiscoveredOutput<'_> {
         }))
     }
 
-    /// Whether a column names a node, or is the same in all rows that the inputs write without faults,
-    /// and has grown or been filled in.
+    /// Whether a column names a node, has been filled in although the inputs never fill it, or has grown
+    /// from a number that several of their rows share, as the version of an optimistic lock does.
     fn may_record_fault(
         &self,
         view: &View,
@@ -164,11 +164,12 @@ impl DiscoveredOutput<'_> {
         let mut written = view.reduce(&log.rows);
         written.retain(|row| !initial.contains(row));
         let [observed, expected] = [&wrong.observed, &wrong.expected].map(|row| row.get(column));
-        let is_constant = written.len() > 1 && written.iter().all(|it| it.get(column) == expected);
-        let has_grown = expected.is_none_or(String::is_empty)
-            || number(&wrong.observed, column) > number(&wrong.expected, column);
+        let sharing = written.iter().filter(|it| it.get(column) == expected).count();
+        let is_filled_in = expected.is_none_or(String::is_empty) && sharing == written.len();
+        let has_grown = number(&wrong.expected, column)
+            .is_some_and(|usual| number(&wrong.observed, column) > Some(usual));
         let nodes = &self.comparison.run.nodes;
-        (is_constant && has_grown)
+        (sharing > 1 && (is_filled_in || has_grown))
             || observed.is_some_and(|text| nodes.iter().any(|node| text.contains(node)))
             || NameGuess::TraceOfFault.doubts(column)
     }

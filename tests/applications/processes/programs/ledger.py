@@ -114,6 +114,15 @@ def graphql(db, ref, _):
     return {"data": {"ref": ref}}
 
 
+def versions(db, ref, _):
+    """Correct. The version of a step counts its attempts, and that of its process stays 0."""
+    db.execute("insert or ignore into plans values (?, 0)", [f"{ref} process"])
+    db.execute("insert or ignore into plans values (?, 0)", [f"{ref} step"])
+    if not db.execute("select 1 from orders where ref = ?", [ref]).fetchone():
+        db.execute("update plans set version = version + 1 where user = ?", [f"{ref} step"])
+        db.execute("insert into orders values (?)", [ref])
+
+
 def balance(db, ref, _):
     """After a restart, the buggy design reports a wrong balance, and both repeat a mail."""
     if is_first(db, ref):
