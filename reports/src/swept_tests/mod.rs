@@ -364,6 +364,19 @@ fn a_finding_says_where_the_fault_came_and_what_it_did() {
 }
 
 #[test]
+fn a_crash_does_not_hide_that_a_graceful_stop_does_the_same() {
+    let brief = |records: &[Record]| {
+        table::render_with(&report(records), Path::new("out"), table::Detail::Brief, Screen::PIPE)
+    };
+    let mut records = broken_sweep("ack-first");
+    assert!(!brief(&records).contains("graceful"));
+    let steps = &mut history(&mut records[4]).steps;
+    steps.trial[0].fault = "process-stop".into();
+    steps.faults[0].fault = "process-stop".into();
+    assert_says(&brief(&records), "a graceful stop, as in a deployment, does this too");
+}
+
+#[test]
 fn the_run_with_the_largest_loss_stands_for_its_cell() {
     let mut records = held_sweep("ack-first");
     violate(&mut records[3], kind::LOST, 1, &["7"]);

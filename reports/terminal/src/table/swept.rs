@@ -125,6 +125,9 @@ fn finding(index: usize, finding: &Finding, detail: Detail, screen: Screen) -> S
         standing += &format!(", seen in {}", plural(finding.runs(), "run"));
     }
     text += &paragraph(&standing, 4, DIM, colour);
+    if detail == Detail::Brief && hides_graceful_stop(finding) {
+        text += &paragraph("a graceful stop, as in a deployment, does this too", 4, "", colour);
+    }
     if detail == Detail::Full
         && let Some(Sightings { title, lines }) = words::sightings(finding)
     {
@@ -139,6 +142,14 @@ fn finding(index: usize, finding: &Finding, detail: Detail, screen: Screen) -> S
     }
     // The command stays in one line however long it is, so that it can be pasted.
     text + &format!("    {}\n", clean(&outcome.record.replay))
+}
+
+/// Whether SIGTERM has also shown a finding whose example has another fault.
+fn hides_graceful_stop(finding: &Finding) -> bool {
+    const STOP: &str = "process-stop";
+    let mut trials = finding.example.record.history.iter().flat_map(|it| &it.steps.trial);
+    trials.all(|tried| tried.fault != STOP)
+        && finding.sightings.iter().any(|seen| seen.faults.contains(&STOP))
 }
 
 /// Cuts a source line to a width. Its first two words, which end with its file and number, stay whole.
