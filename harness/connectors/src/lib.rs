@@ -22,7 +22,6 @@
 //! | `rows`, `file_rows`, `file_contents`, `delimited` | how records, files and CSV become rows |
 //! | `login` | the arithmetic of logins, and the advice for a refused one |
 //! | `net`, `session` | sockets, and connections that stay open |
-//! | `pattern` | patterns with `*` |
 #![cfg(target_os = "linux")]
 
 mod append;
@@ -42,7 +41,6 @@ mod libraries;
 mod listeners;
 mod login;
 mod net;
-mod pattern;
 mod redis;
 mod rows;
 mod session;
@@ -63,6 +61,7 @@ pub use smtp::stand_in::serve_mail;
 pub use stand_ins::run_stand_in;
 
 use aftermath_core::application::{Destination, Input, Output, Source};
+use aftermath_core::pattern;
 use aftermath_core::servers::{Protocol, Server};
 
 /// A connector to the server on a host.

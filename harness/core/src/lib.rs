@@ -22,6 +22,7 @@ mod injection;
 pub mod log_lines;
 pub mod operator;
 pub mod oversight;
+pub mod pattern;
 pub mod points;
 mod registry;
 pub mod seed;

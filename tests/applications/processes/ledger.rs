@@ -43,6 +43,18 @@ fn a_table_with_any_name_is_watched_until_a_line_drops_it() {
 
 #[test]
 #[ignore = "gate"]
+fn a_pattern_drops_the_places_that_no_line_names() {
+    sweep(&ledger("lease", "[discovered]\n'lea*' = false"), "buggy", &AFTER_COMMITS, 0);
+    sweep(
+        &ledger("lease", "[discovered]\n'*s' = false\nleases = true"),
+        "buggy",
+        &AFTER_COMMITS,
+        1,
+    );
+}
+
+#[test]
+#[ignore = "gate"]
 fn a_lost_update_of_a_large_table_is_broken_and_costs_no_precision() {
     let project = ledger("stock", "");
     project.edit("app.toml", "SEEDED = 5", "SEEDED = 25000");

@@ -118,9 +118,12 @@ fn check_adjustments(application: &Application, names: &[String]) -> Result<(), 
 
 /// A discovered output as the scenario wants it; `None` if that drops it.
 fn adjusted(application: &Application, output: Output) -> Option<Output> {
-    let entry = application.adjustments.get(&output.name).cloned();
+    if application.drops(&output.name) {
+        return None;
+    }
+    let entry = application.adjustments.get(&output.name).cloned().flatten();
     let Adjustment { key, ignore, claims, is_end_to_end, is_ordered, is_independent } =
-        entry.unwrap_or(Some(Adjustment::default()))?;
+        entry.unwrap_or_default();
     let dropped = application.adjustments.iter().filter(|(_, entry)| entry.is_none());
     Some(Output {
         // A table without data has no work either.

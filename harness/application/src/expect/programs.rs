@@ -67,7 +67,7 @@ pub fn unreadable(
             }
         }
     };
-    let is_dropped = |role: &&Role| application.adjustments.get(&role.name) == Some(&None);
+    let is_dropped = |role: &&Role| application.drops(&role.name);
     let roles = spec.roles.iter().filter(|role| !is_dropped(role)).filter(may_keep_data);
     let reason = |Role { name, .. }: &Role| {
         format!(

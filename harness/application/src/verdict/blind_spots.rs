@@ -199,7 +199,7 @@ impl Check<'_> {
             !store.is_input && !is_overwritten(store) && !self.is_inbox(store, &without)
         });
         let mut hidden = places::of(hidden);
-        hidden.retain(|place| application.adjustments.get(&place.name) != Some(&None));
+        hidden.retain(|place| !application.drops(&place.name));
         let id = &application.messages[*first].id;
         if hidden.is_empty() {
             let mut unlisted = [&expectation.plain, &without]

@@ -82,6 +82,17 @@ impl Application {
         self.messages.is_empty()
     }
 
+    /// Whether `[discovered]` drops a place: by its name, or else by a pattern.
+    pub fn drops(&self, place: &str) -> bool {
+        let is_dropped_by = |(name, entry): (&String, &Option<Adjustment>)| {
+            entry.is_none() && crate::pattern::matches(name, place)
+        };
+        match self.adjustments.get(place) {
+            Some(entry) => entry.is_none(),
+            None => self.adjustments.iter().any(is_dropped_by),
+        }
+    }
+
     /// About the time between two reads of the output that is read most often.
     pub fn shortest_poll_ns(&self) -> Nanos {
         let periods = self.outputs.iter().map(|output| output.period_with(self.messages.len()));
