@@ -61,7 +61,8 @@ fn from_first_line(input: &Input) -> Result<Detected, Stop> {
     } else if line.starts_with("CONNECT {") {
         Ok((Box::<Nats>::default(), Some(OfServer::Nats)))
     } else if redis::is_inline_command(&line) {
-        Ok((Box::<Redis>::default(), Some(OfServer::Redis)))
+        // Memcached has such commands too, and the libraries of Redis do not send them.
+        Ok((Box::<Redis>::default(), None))
     } else {
         Err(Stop::Unknown)
     }

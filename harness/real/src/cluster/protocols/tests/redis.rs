@@ -136,3 +136,12 @@ fn large_values_are_skipped() {
         server("\r\n", Unknown),
     ]);
 }
+
+#[test]
+fn only_the_commands_of_a_library_show_a_server_of_redis() {
+    for (request, is_redis) in [(commands("GET key"), true), ("get key\r\n".to_string(), false)] {
+        let mut conversation = Conversation::default();
+        conversation.observe(ToServer, request.as_bytes());
+        assert_eq!(conversation.server_protocol.is_some(), is_redis, "{request}");
+    }
+}
