@@ -128,6 +128,16 @@ mod wide {
 
     #[test]
     #[ignore = "wide"]
+    fn half_an_input_is_named_although_no_guarantee_forbids_it() {
+        let project = ledger("unkeyed", "");
+        let command = [&["sweep", "app.toml", "--case", "buggy"][..], &AFTER_COMMITS].concat();
+        let printed = project.aftermath(&command).exits(3).unwrapped();
+        assert!(printed.contains("took effect twice in uploads, but once in leases"), "{printed}");
+        sweep(&project, "correct", &AFTER_COMMITS, 0);
+    }
+
+    #[test]
+    #[ignore = "wide"]
     fn a_version_that_a_retry_raises_accuses_nobody() {
         let reasons = sweep(&ledger("versions", ""), "correct", &AFTER_COMMITS, 3);
         assert!(reasons.contains("may only record the fault"), "{reasons}");

@@ -5,7 +5,7 @@ use crate::compare::explanation::{CandidateReference, CandidateReferences};
 use crate::compare::flows;
 use crate::expect::discovery::placed;
 use crate::plan::references::final_rows;
-use crate::rows::differences::differing_columns;
+use crate::rows::differences::{RowDifferences, differing_columns};
 use crate::rows::mentions::InputMentions;
 use crate::rows::wording;
 use aftermath_core::application::cells::BESIDE;
@@ -27,15 +27,13 @@ pub fn explained(
     trials: &CandidateReferences,
     chosen: &CandidateReference,
 ) -> ExplainedOutputs {
-    let doubt = flows::unfinished(comparison, &chosen.copies)
-        .or_else(|| refusal_without_effect(comparison, group, trials, chosen));
-    let mut explained = ExplainedOutputs { doubt, ..ExplainedOutputs::default() };
+    let mut explained = ExplainedOutputs::default();
     let is_broken = |(number, compared): &(&usize, &OutputDiff)| {
         compared.differences.violations(&comparison.outputs()[**number]) > 0
     };
     let broken: Vec<(&usize, &OutputDiff)> = group.iter().zip(&outputs).filter(is_broken).collect();
     if !broken.is_empty() && !comparison.is_pending {
-        match Disagreement::find(comparison, group, trials) {
+        match Disagreement::find(comparison, group, trials, RowDifferences::violations) {
             Some(disagreement) => {
                 explained.causes.push(disagreement.sentence());
                 explained.remedies.push(disagreement.remedy());
@@ -43,10 +41,24 @@ pub fn explained(
             None => explained.causes.extend(missing_beside_others(comparison, &broken)),
         }
         explained.causes.extend(lasting_refusal(comparison));
-        for (number, compared) in broken {
-            let output = &comparison.outputs()[*number];
+        for (number, compared) in &broken {
+            let output = &comparison.outputs()[**number];
             explained.remedies.extend(remedy(output, compared).map(|it| placed(output, it)));
         }
+    }
+    // Without a guarantee, a part of an input's effect looks like a mere further row.
+    let is_open = |(number, compared): (&usize, &OutputDiff)| {
+        comparison.outputs()[*number].lacks_guarantee && compared.doubt.is_some()
+    };
+    let mut partial_effect = None;
+    if broken.is_empty() && !comparison.is_pending && group.iter().zip(&outputs).any(is_open) {
+        partial_effect = Disagreement::find(comparison, group, trials, |found, _| found.count());
+    }
+    explained.doubt = flows::unfinished(comparison, &chosen.copies);
+    match partial_effect {
+        Some(disagreement) => explained.causes.push(disagreement.sentence()),
+        None if explained.doubt.is_some() => {}
+        None => explained.doubt = refusal_without_effect(comparison, group, trials, chosen),
     }
     ExplainedOutputs { outputs, ..explained }
 }
@@ -59,17 +71,17 @@ struct Disagreement<'a> {
 }
 
 impl<'a> Disagreement<'a> {
-    /// Finds one if each output has a trial that explains it alone.
+    /// Finds one if each output has a trial that explains it alone, so that `harm` is 0.
     fn find(
         comparison: &RunComparison<'a>,
         group: &[usize],
         trials: &CandidateReferences,
+        harm: fn(&RowDifferences, &Output) -> usize,
     ) -> Option<Self> {
         let mut explaining: Vec<(&Output, &CandidateReference)> = Vec::new();
         for (place, number) in group.iter().enumerate() {
             let output = &comparison.application.outputs[*number];
-            let fits =
-                |trial: &&CandidateReference| trial.differences[place].violations(output) == 0;
+            let fits = |trial: &&CandidateReference| harm(&trial.differences[place], output) == 0;
             let fitting = trials.list.iter().filter(fits);
             let nearest = fitting.clone().min_by_key(|trial| trial.differences[place].count())?;
             if fitting.count() < trials.list.len() {

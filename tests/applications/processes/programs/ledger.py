@@ -114,6 +114,14 @@ def graphql(db, ref, _):
     return {"data": {"ref": ref}}
 
 
+def unkeyed(db, ref, _):
+    """Stores a repeated order again. The buggy design can lose the lease of the first copy."""
+    if not IS_BUGGY:
+        db.execute("begin immediate")
+    db.execute("insert into uploads values (?, '')", [ref])
+    db.execute("insert into leases values (?)", [ref])
+
+
 def versions(db, ref, _):
     """Correct. The version of a step counts its attempts, and that of its process stays 0."""
     db.execute("insert or ignore into plans values (?, 0)", [f"{ref} process"])
