@@ -94,7 +94,8 @@ const HUNTS: [Hunt; 42] = [
 ];
 
 /// These need three or more faults at the right places and times, and are left to the aimed search.
-const AIMED_ONLY: [&str; 6] = [
+const AIMED_ONLY: [&str; 7] = [
+    "old-go-obeyed",
     "aborted-barrier-counted",
     "hello-said-once",
     "old-answer-taken",
