@@ -61,12 +61,7 @@ pub fn lines(rows: &[Row]) -> Vec<Line<'_>> {
 impl Line<'_> {
     /// The declared guarantee in words.
     pub fn claimed(&self) -> String {
-        let OutputRuns { claimed, end_to_end, definition, .. } = self.runs;
-        // Nobody may have said whether a discovered output can have duplicates.
-        if !definition.is_empty() && claimed.duplicates && !claimed.gap && !end_to_end {
-            return "no loss".to_owned();
-        }
-        words::claim(claimed, *end_to_end)
+        words::claim(&self.runs.claimed, self.runs.end_to_end)
     }
 
     /// The weakest observed guarantee in words, with the runs that showed none.
