@@ -4,7 +4,7 @@
 //! | in those runs, a column has | it is |
 //! |---|---|
 //! | the same values in the same rows | compared as it is |
-//! | another id or number in its name | merged with the columns that differ from it only in those |
+//! | another id or number in its name | unfolded into a row for each entry of that object, whose columns follow these rules |
 //! | lists that differ, with equally many elements | unfolded into rows, whose columns follow these rules |
 //! | other times, ids or numbers, and is otherwise the same | compared under a mask that hides only those |
 //! | the same words in another order | compared by its words |
@@ -15,7 +15,7 @@ use crate::rows::wording;
 use aftermath_core::application::cells::is_beside;
 use aftermath_core::application::lists::{INHERITED, elements, is_within};
 use aftermath_core::application::masks::{ANY, Mask, is_base64};
-use aftermath_core::application::{Compare, Output, Row, View, counted, masked_name, sum};
+use aftermath_core::application::{Compare, Output, Row, View, counted, sum};
 use aftermath_core::claims::Claims;
 use std::collections::BTreeSet;
 
@@ -36,7 +36,9 @@ pub fn stable_view(written: &View, runs: &[&[Row]]) -> Result<View, String> {
             wording::columns(all.iter().filter(|column| written.shows(column)))
         ));
     }
-    let mut view = with_lists(&with_merged_columns(written, runs), runs);
+    let mut view = with_lists(&with_entries(written, runs), runs);
+    // The elements of a list may have entries too.
+    view = with_entries(&view, runs);
     let mut tables = tables_of(&view, runs);
     if let Some(other) = tables.iter().find(|table| table.len() != tables[0].len()) {
         return Err(format!(
@@ -69,16 +71,23 @@ pub fn stable_view(written: &View, runs: &[&[Row]]) -> Result<View, String> {
     Ok(view)
 }
 
-/// Merges the columns whose names have generated values.
-fn with_merged_columns(written: &View, runs: &[&[Row]]) -> View {
+/// Unfolds the objects with generated keys, as long as all runs then have equally many rows.
+fn with_entries(written: &View, runs: &[&[Row]]) -> View {
     let mut view = written.clone();
-    for column in own_columns(written, runs).into_iter().flatten() {
-        let masked = masked_name(&column);
-        if masked != column {
-            view.merged.insert(masked);
+    loop {
+        let mut wider = view.clone();
+        let tables = tables_of(&view, runs);
+        wider.entries.learn(&Vec::from_iter(tables.iter().map(|it| columns_of(it.iter()))));
+        if wider == view || !has_equal_sizes(&wider, runs) {
+            return view;
         }
+        view = wider;
     }
-    view
+}
+
+fn has_equal_sizes(view: &View, runs: &[&[Row]]) -> bool {
+    let sizes: BTreeSet<usize> = runs.iter().map(|rows| view.unfold(rows).len()).collect();
+    sizes.len() == 1
 }
 
 /// For each run, the compared columns that some other run lacks.
@@ -88,7 +97,7 @@ fn own_columns(view: &View, runs: &[&[Row]]) -> Vec<ColumnNames> {
     each.iter().map(|columns| columns.iter().filter(is_own).cloned().collect()).collect()
 }
 
-/// Checks that no data lies under names that differ from run to run, and that `view` could not merge.
+/// Checks that no data lies under names that differ from run to run, and that `view` could not unfold.
 ///
 /// # Errors
 /// Returns those names, and what to write. The text follows the output's name.
@@ -178,10 +187,7 @@ pub fn with_sums(mut view: View, output: &Output, runs: &[&[Row]]) -> View {
 
 /// Unfolds the lists that differ between the runs, or within which the scenario ignores a field.
 fn with_lists(written: &View, runs: &[&[Row]]) -> View {
-    let has_equal_sizes = |view: &View| {
-        let sizes: BTreeSet<usize> = runs.iter().map(|rows| view.unfold(rows).len()).collect();
-        sizes.len() == 1
-    };
+    let has_equal_sizes = |view: &View| has_equal_sizes(view, runs);
     let mut view = written.clone();
     if !has_equal_sizes(&view) {
         view = as_batches(&view, runs[0]).filter(has_equal_sizes).unwrap_or(view);

@@ -99,8 +99,8 @@ impl OutputTiming<'_> {
                 }
                 let arrivals = by_key.entry(self.view.key_of(&row)).or_default();
                 // A row with a list comes again with each new element, and brings the old ones along.
-                let is_known = !self.view.lists.is_empty()
-                    && arrivals.last().is_some_and(|last| last.row == row);
+                let is_known =
+                    self.view.unfolds_rows() && arrivals.last().is_some_and(|last| last.row == row);
                 if !is_known {
                     arrivals.push(Arrival { at_ns: change.at_ns, row });
                 }

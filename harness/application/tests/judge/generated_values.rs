@@ -470,6 +470,66 @@ fn fields_that_are_named_after_ids_are_compared() {
     assert_eq!(model.judge(&LOSES_3).status, Status::Broken);
 }
 
+/// One row with an object whose keys are ids. Their order differs from seed to seed.
+fn carts_by_id(world: &World) -> Vec<Row> {
+    let cart = |input: &Applied| {
+        let id = uuid(world.seed + 1, input.n * (world.seed % 6 + 1) % 7);
+        [("id", id.clone()), ("user", format!("user {}", input.n)), ("sum", input.n.to_string())]
+            .map(|(field, text)| (format!("carts.{id}.{field}"), text))
+    };
+    vec![world.applied.iter().flat_map(cart).collect()]
+}
+
+/// Swaps the first two cells of the first row of an output whose names end in this way.
+fn swap(ending: &str) -> impl FnOnce(&mut Recorded) {
+    move |run| {
+        let cells = run.application.outputs[0].rows[0].iter_mut();
+        let mut cells = cells.filter(|(column, _)| column.ends_with(ending));
+        std::mem::swap(cells.next().unwrap().1, cells.next().unwrap().1);
+    }
+}
+
+#[test]
+fn each_entry_of_an_object_keeps_its_own_values() {
+    let model = Model::new("", carts_by_id);
+    assert_held(&model.judge(&REORDERS_3));
+    assert_broken(&model.judge(&LOSES_3), [1, 0, 0, 0]);
+    for field in [".sum", ".id"] {
+        assert_eq!(model.judge_changed(&ALL, swap(field)).status, Status::Broken, "{field}");
+    }
+}
+
+#[test]
+fn the_key_of_an_entry_is_linked_to_other_outputs() {
+    let orders: Rows = |world| {
+        with(world, "cart_id", |_, it| uuid(world.seed + 1, it.n * (world.seed % 6 + 1) % 7))
+    };
+    let model = Model::of_outputs("", &[("carts", "", carts_by_id), ("orders", "", orders)]);
+    assert_held(&model.judge(&REORDERS_3));
+    assert_broken(&model.judge_changed(&ALL, set(1, "cart_id", Some(&uuid(9, 9)))), [0, 0, 1, 0]);
+}
+
+#[test]
+fn a_seeded_entry_is_not_confused_with_generated_ones() {
+    let balances: Rows = |world| {
+        let mut balances = row([("accounts.1.sum", 110), ("accounts.2.sum", 100)]);
+        for input in world.applied {
+            let id = world.first_serial + 2 + input.n;
+            balances.insert(format!("accounts.{id}.sum"), input.n.to_string());
+            balances
+                .insert(format!("accounts.{id}.holds.{}", uuid(world.seed + 1, id)), "5".into());
+        }
+        vec![balances]
+    };
+    let model = Model::new("", balances);
+    assert_held(&model.judge(&ALL));
+    let swap_seeded = |run: &mut Recorded| {
+        let swapped = row([("accounts.1.sum", 100), ("accounts.2.sum", 110)]);
+        run.application.outputs[0].rows[0].extend(swapped);
+    };
+    assert_eq!(model.judge_changed(&ALL, swap_seeded).status, Status::Broken);
+}
+
 #[test]
 fn fields_with_random_names_of_an_unknown_form_are_not_left_out() {
     let carts: Rows = |world| {

@@ -9,11 +9,13 @@
 //! | `rows` | the rows of an output, and the part of them that is compared |
 //! | `masks` | the generated parts of a cell |
 //! | `lists` | the elements of a list as rows |
+//! | `entries` | the entries of an object with generated keys as rows |
 //! | `table` | the result of a query, and the seeded rows in it that need no comparing |
 //! | `stores` | the places that have data, whether or not an output reads them |
 //! | `run` | the plan of one run, and what it observed |
 
 pub mod cells;
+mod entries;
 mod flows;
 pub mod lists;
 pub mod masks;
@@ -24,7 +26,7 @@ mod table;
 
 pub use cells::Row;
 pub use flows::{Blank, FlowPart, Login};
-pub use rows::{Generated, View, counted, masked_name, sum};
+pub use rows::{Generated, View, counted, sum};
 pub use run::{
     ApplicationPlan, Change, Discovered, Goal, Observation, OutputLog, Overlapped, PlannedSend,
     Reading, RefusedKey, Sent,

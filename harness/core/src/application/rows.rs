@@ -1,6 +1,7 @@
 //! The rows of an output, and the part of them that is compared.
 
 use super::cells::{BESIDE, CALL_NUMBER, FILE, REMOVED, Row, is_beside};
+use super::entries::{Entries, is_entry};
 use super::lists::{self, INHERITED, is_within};
 use super::masks::Mask;
 use super::{Compare, Output};
@@ -30,10 +31,9 @@ pub struct View {
     pub is_batched: bool,
     /// The columns of batches that are compared by their sums, which make one more row.
     pub summed: BTreeSet<String>,
-    /// The [masked names](masked_name) of the columns that are named after generated values, as in a JSON
-    /// object whose keys are ids. All columns with such a name make one cell.
+    /// The fields that become rows, because their names are generated.
     #[serde(default)]
-    pub merged: BTreeSet<String>,
+    pub entries: Entries,
 }
 
 /// One generated value of a row.
@@ -56,7 +56,7 @@ impl View {
             lists: BTreeSet::new(),
             is_batched: false,
             summed: BTreeSet::new(),
-            merged: BTreeSet::new(),
+            entries: Entries::default(),
         }
     }
 
@@ -67,7 +67,8 @@ impl View {
         own != CALL_NUMBER && own != FILE && !self.left_out.iter().any(hides)
     }
 
-    /// The rows that count, with all their cells: the last of each key, and the elements of lists.
+    /// The rows that count, with all their cells: the last of each key, the entries of objects, and the
+    /// elements of lists.
     pub fn unfold(&self, rows: &[Row]) -> Vec<Row> {
         let mut rows: Vec<Row> = if self.compare == Compare::Last {
             let last: BTreeMap<Row, &Row> =
@@ -76,9 +77,8 @@ impl View {
         } else {
             rows.to_vec()
         };
-        if !self.merged.is_empty() {
-            rows = rows.iter().map(|row| self.with_merged_columns(row)).collect();
-        }
+        let inherit = |row: &Row, column: &str| self.is_inherited(row, column);
+        rows = self.entries.unfold(rows, &inherit);
         self.drop_rewritten_seed(&mut rows);
         if !self.shows(BESIDE) {
             rows.retain(|row| !is_beside(row));
@@ -91,26 +91,24 @@ impl View {
                 None => rows.push(sums),
             }
         }
-        let inherit = |row: &Row, column: &str| {
-            let is_identified_by_key = self.compare != Compare::Multiset && !is_inheriting(row);
-            !self.lists.contains(column)
-                && (!is_identified_by_key || self.key.iter().any(|key| key == column))
-        };
         for column in &self.lists {
             rows = lists::unfold(rows, column, &inherit, !self.is_batched);
+            rows = self.entries.unfold(rows, &inherit);
         }
         rows
     }
 
-    fn with_merged_columns(&self, row: &Row) -> Row {
-        let mut cells: BTreeMap<String, Vec<&str>> = BTreeMap::new();
-        for (column, text) in row {
-            let masked = masked_name(column);
-            let name = if self.merged.contains(&masked) { masked } else { column.clone() };
-            cells.entry(name).or_default().push(text);
-        }
-        cells.values_mut().for_each(|texts| texts.sort_unstable());
-        cells.into_iter().map(|(name, texts)| (name, texts.join(", "))).collect()
+    /// Whether a cell of a row is repeated in the rows of its elements and entries.
+    fn is_inherited(&self, row: &Row, column: &str) -> bool {
+        let is_identified_by_key =
+            self.compare != Compare::Multiset && !is_inheriting(row) && !is_entry(row);
+        !self.lists.contains(column)
+            && (!is_identified_by_key || self.key.iter().any(|key| key == column))
+    }
+
+    /// Whether one row of the output can become several.
+    pub fn unfolds_rows(&self) -> bool {
+        !self.lists.is_empty() || !self.entries.patterns.is_empty()
     }
 
     /// A hidden row of a [seed](super::Seed) stays hidden if only what is not compared has changed in it.
@@ -166,8 +164,8 @@ impl View {
         generated
     }
 
-    /// Whether a row is compared as a whole: in a multiset, under a generated key, or as the element
-    /// of a list.
+    /// Whether a row is compared as a whole: in a multiset, under a generated key, or as an element
+    /// or an entry.
     pub fn is_keyless(&self, row: &Row) -> bool {
         let is_in_list = |column: &String| self.lists.iter().any(|list| is_within(column, list));
         !is_beside(row)
@@ -175,6 +173,7 @@ impl View {
                 || row.contains_key(REMOVED)
                 || self.key.iter().any(|column| self.masks.contains_key(column))
                 || is_inheriting(row)
+                || is_entry(row)
                 || row.keys().any(is_in_list))
     }
 
@@ -190,12 +189,6 @@ impl View {
         let in_key = row.iter().filter(|(column, _)| self.key.contains(column));
         in_key.map(|(column, text)| (column.clone(), text.clone())).collect()
     }
-}
-
-/// The name of a column without its ids, times and numbers: `carts.*.amount` for `carts.1042.amount`.
-pub fn masked_name(column: &str) -> String {
-    let mask = Mask::Numbers { kept: BTreeSet::new() };
-    Vec::from_iter(column.split('.').map(|part| mask.apply(part).text)).join(".")
 }
 
 /// The sum of the numbers in a column.

@@ -77,9 +77,9 @@ impl ReplyShape {
         columns.retain(|column| !column.starts_with(INHERITED) && column != MESSAGE);
         let mut differing = columns.clone();
         differing.retain(|column| cells_in(&one, column) != cells_in(&other, column));
-        // The elements of a list may also pair the same values in another way.
+        // The elements of a list, or the entries of an object, may also pair the same values in another way.
         if differing.is_empty() && counted(&one) != counted(&other) {
-            return self.view.lists.clone();
+            return &self.view.lists | &self.view.entries.patterns;
         }
         differing
     }
