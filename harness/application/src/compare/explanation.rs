@@ -15,7 +15,7 @@
 use super::copies::PossibleCopies;
 use crate::expect::links::{
     ValueLink, colliding_times, joined_links, lost_updates, moved_times, outgrown_numbers,
-    replaced_value,
+    replaced_in_seed, replaced_value,
 };
 use crate::expect::shape::OutputShape;
 use crate::rows::differences::{BrokenLink, RowDifferences, size};
@@ -214,11 +214,14 @@ impl ReferenceSearch<'_> {
                 broken.extend(colliding);
             }
         }
-        for slot in &self.shape.steady_updates {
-            if !self.outputs[slot.output].claims.guarantee().gap && has_right_rows(slot.output) {
+        for slot in self.shape.steady_updates.iter().filter(|slot| has_right_rows(slot.output)) {
+            if !self.outputs[slot.output].claims.guarantee().gap {
                 broken.extend(lost_updates(slot, self.observed, right));
-                doubtful = doubtful.or_else(|| replaced_value(slot, self.observed, right));
             }
+            doubtful = doubtful.or_else(|| replaced_value(slot, self.observed, right));
+        }
+        for output in self.group.iter().copied().filter(|output| has_right_rows(*output)) {
+            doubtful = doubtful.or_else(|| replaced_in_seed(output, self.observed, right));
         }
         for slot in right.numbers.keys() {
             if self.has_same_clock && has_right_rows(slot.output) {

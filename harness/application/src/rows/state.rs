@@ -1,5 +1,6 @@
 //! The end state of a run as it is compared: the rows of all outputs, and their generated values.
 
+use super::rewritten_seed::{Replacement, replacements};
 use super::spare_files::without_spare_files;
 use crate::plan::references::final_rows;
 use aftermath_core::application::masks::Mask;
@@ -32,6 +33,8 @@ pub struct OutputState {
     pub numbers: BTreeMap<RowSlot, Vec<(f64, Rc<Row>)>>,
     /// For each column with generated values, the rows that still have one from before the inputs.
     pub initial_values: BTreeMap<RowSlot, Vec<Rc<Row>>>,
+    /// For each output, the generated values that have changed in the hidden rows of its seed.
+    pub replaced_in_seed: Vec<Vec<Replacement>>,
     pub length_ns: u64,
 }
 
@@ -48,6 +51,7 @@ impl OutputState {
             times: BTreeMap::new(),
             numbers: BTreeMap::new(),
             initial_values: BTreeMap::new(),
+            replaced_in_seed: vec![Vec::new(); views.len()],
             length_ns: run.length_ns,
         };
         for (output, view) in views.iter().enumerate() {
@@ -59,6 +63,7 @@ impl OutputState {
             } else {
                 final_rows(run, output).into()
             };
+            state.replaced_in_seed[output] = replacements(view, &rows);
             for row in view.unfold(&rows) {
                 let shown = Rc::new(view.project(&row));
                 for Generated { column, nth, value } in view.generated(&row) {

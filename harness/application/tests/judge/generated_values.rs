@@ -3,6 +3,7 @@
 
 use super::cases::*;
 use super::model::{Applied, MS, Model, Rows, World, row};
+use aftermath_core::application::cells::REMOVED;
 use aftermath_core::application::{Change, Row};
 use aftermath_core::workload::Recorded;
 use aftermath_record::record::{Record, Status};
@@ -550,8 +551,34 @@ fn a_token_that_no_input_replaces_must_stay() {
         };
         (1..=3).map(account).collect()
     };
-    let record = Model::new("", accounts).judge_changed(&ALL, set(0, "token", Some(&uuid(9, 9))));
-    assert_inconclusive(&record, "token for n = 3, orders = 6 was replaced");
+    for keys in ["", "guarantee = 'at-most-once'"] {
+        let model = Model::new(keys, accounts);
+        let record = model.judge_changed(&ALL, set(0, "token", Some(&uuid(9, 9))));
+        assert_inconclusive(&record, "token for n = 3, orders = 6 was replaced");
+    }
+}
+
+#[test]
+fn a_hidden_row_of_a_large_table_must_keep_its_token_and_roughly_its_time() {
+    fn user(n: u64, token: String, seconds: u64) -> Row {
+        let mut user = row([("n", n), ("until", 1_798_758_000 + seconds)]);
+        user.insert("token".to_string(), token);
+        user
+    }
+    let users: Rows = |world| {
+        let own = |it: &Applied| user(it.n, uuid(world.seed + 1, it.n), it.at_ms / 1_000);
+        world.applied.iter().map(own).collect()
+    };
+    let rewritten = |now: Row| {
+        let mut before = user(900, uuid(8, 8), 0);
+        before.insert(REMOVED.to_string(), "true".to_string());
+        Model::new("", users)
+            .judge_changed(&ALL, |run| run.application.outputs[0].rows.extend([now, before]))
+    };
+    assert_held(&rewritten(user(900, uuid(8, 8), 60)));
+    assert_inconclusive(&rewritten(user(900, uuid(9, 9), 0)), "token for n = 900 was replaced");
+    let renewed = rewritten(user(900, uuid(8, 8), 30 * 86_400));
+    assert_inconclusive(&renewed, "until for n = 900 was replaced");
 }
 
 #[test]

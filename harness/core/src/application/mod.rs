@@ -26,7 +26,7 @@ mod table;
 
 pub use cells::Row;
 pub use flows::{Blank, FlowPart, Login};
-pub use rows::{Generated, View, counted, sum};
+pub use rows::{Generated, Rewritten, View, counted, sum};
 pub use run::{
     ApplicationPlan, Change, Discovered, Goal, Observation, OutputLog, Overlapped, PlannedSend,
     Reading, RefusedKey, Sent,

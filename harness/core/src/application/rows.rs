@@ -45,6 +45,13 @@ pub struct Generated {
     pub value: String,
 }
 
+/// Rows of a [seed](super::Seed) that look the same as they are compared.
+#[derive(Default)]
+pub struct Rewritten {
+    pub before: Vec<Row>,
+    pub now: Vec<Row>,
+}
+
 impl View {
     /// The view that the scenario describes.
     pub fn of(output: &Output) -> View {
@@ -113,23 +120,45 @@ impl View {
 
     /// A hidden row of a [seed](super::Seed) stays hidden if only what is not compared has changed in it.
     fn drop_rewritten_seed(&self, rows: &mut Vec<Row>) {
-        if !rows.iter().any(|row| row.contains_key(REMOVED)) {
+        let rewritten = self.pair_with_seed(rows).into_iter();
+        let mut to_drop: BTreeMap<Row, [usize; 2]> =
+            rewritten.map(|(shown, it)| (shown, [it.now.len().min(it.before.len()); 2])).collect();
+        if to_drop.is_empty() {
             return;
         }
-        let split = |row: &Row| {
-            let mut shown = self.project(row);
-            (usize::from(shown.remove(REMOVED).is_some()), shown)
-        };
-        let mut counts: BTreeMap<Row, [usize; 2]> = BTreeMap::new();
-        for (side, shown) in rows.iter().map(split) {
-            counts.entry(shown).or_default()[side] += 1;
-        }
-        counts.values_mut().for_each(|both| *both = [both[0].min(both[1]); 2]);
         rows.retain(|row| {
-            let (side, shown) = split(row);
-            let to_drop = &mut counts.get_mut(&shown).expect("it was counted")[side];
-            to_drop.checked_sub(1).map(|rest| *to_drop = rest).is_none()
+            let mut shown = self.project(row);
+            let side = usize::from(shown.remove(REMOVED).is_some());
+            let Some(left) = to_drop.get_mut(&shown).map(|both| &mut both[side]) else {
+                return true;
+            };
+            left.checked_sub(1).map(|rest| *left = rest).is_none()
         });
+    }
+
+    /// The hidden rows of a seed that have changed only in what [`View::project`] hides, by their
+    /// projection. [`View::unfold`] leaves them out.
+    pub fn rewritten_seed(&self, rows: &[Row]) -> BTreeMap<Row, Rewritten> {
+        if !has_removed_rows(rows) {
+            return BTreeMap::new();
+        }
+        let inherit = |row: &Row, column: &str| self.is_inherited(row, column);
+        self.pair_with_seed(&self.entries.unfold(rows.to_vec(), &inherit))
+    }
+
+    fn pair_with_seed(&self, rows: &[Row]) -> BTreeMap<Row, Rewritten> {
+        let mut pairs: BTreeMap<Row, Rewritten> = BTreeMap::new();
+        if !has_removed_rows(rows) {
+            return pairs;
+        }
+        for row in rows {
+            let mut shown = self.project(row);
+            let is_removed = shown.remove(REMOVED).is_some();
+            let Rewritten { before, now } = pairs.entry(shown).or_default();
+            if is_removed { before } else { now }.push(row.clone());
+        }
+        pairs.retain(|_, it| !it.before.is_empty() && !it.now.is_empty());
+        pairs
     }
 
     /// An [unfolded](View::unfold) row as it is compared: without the columns that are left out, with
@@ -196,6 +225,10 @@ pub fn sum(rows: &[Row], column: &str) -> String {
     let numbers = rows.iter().filter_map(|row| row.get(column)?.parse::<f64>().ok());
     let text = numbers.fold(0.0, |sum, number| sum + number).to_string();
     rounded(&text).unwrap_or(text)
+}
+
+fn has_removed_rows(rows: &[Row]) -> bool {
+    rows.iter().any(|row| row.contains_key(REMOVED))
 }
 
 fn is_inheriting(row: &Row) -> bool {

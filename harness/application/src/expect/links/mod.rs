@@ -32,7 +32,7 @@ mod updates;
 pub use apart::joined_links;
 pub use sizes::outgrown_numbers;
 pub use times::{colliding_times, is_steady, moved_times};
-pub use updates::{lost_updates, replaced_value};
+pub use updates::{lost_updates, replaced_in_seed, replaced_value};
 
 use crate::guesses::{are_one_trace_id, is_id, is_of_attempt, names_output};
 use crate::rows::state::{OutputState, RowSlot};

@@ -19,6 +19,11 @@ pub fn moved_times(slot: &RowSlot, observed: &OutputState, right: &OutputState) 
     moved_beyond(SLACK_S, slot, observed, right)
 }
 
+/// How far a fault may move a time, s.
+pub fn allowed_move_s(observed: &OutputState, right: &OutputState) -> u64 {
+    SLACK_S + longer_run_s(observed, right)
+}
+
 /// Whether the times of two runs without faults differ by no more than those runs last. Times with
 /// a random part, such as the jitter of a schedule, are not steady.
 pub fn is_steady(slot: &RowSlot, one: &OutputState, other: &OutputState) -> bool {

@@ -2,10 +2,13 @@
 //! under their mask, so a lost update shows only in that the row still has its first value.
 //! Likewise, a fault may replace a value that no input does.
 
+use super::times::allowed_move_s;
 use crate::rows::differences::BrokenLink;
+use crate::rows::rewritten_seed::Replacement;
 use crate::rows::state::{OutputState, RowSlot};
 use crate::rows::wording;
 use aftermath_core::application::{Row, counted};
+use std::collections::BTreeSet;
 use std::rc::Rc;
 
 /// The rows that have kept their first value in a slot, although the state `right` replaces it.
@@ -28,6 +31,22 @@ pub fn replaced_value(
     let has_value = |row: &&Rc<Row>| observed.values_in(slot).iter().any(|(_, it)| it == *row);
     let rows = kept_only_in(slot, right, observed);
     rows.iter().find(has_value).map(|row| broken(slot, row, "was replaced"))
+}
+
+/// The first hidden row of a seed in which a value was replaced or a time has moved far, although the state
+/// `right` keeps it.
+pub fn replaced_in_seed(
+    output: usize,
+    observed: &OutputState,
+    right: &OutputState,
+) -> Option<BrokenLink> {
+    let usual =
+        BTreeSet::from_iter(right.replaced_in_seed[output].iter().map(|it| (&it.column, &it.row)));
+    let Replacement { column, row, .. } = observed.replaced_in_seed[output].iter().find(|it| {
+        it.moved_s.is_none_or(|moved_s| moved_s > allowed_move_s(observed, right))
+            && !usual.contains(&(&it.column, &it.row))
+    })?;
+    Some(broken(&RowSlot { output, column: column.clone(), nth: 0 }, row, "was replaced"))
 }
 
 /// The rows that still have their first value in one state, and not in the other.
