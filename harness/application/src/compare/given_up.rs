@@ -13,6 +13,7 @@
 
 use super::comparison::{OutputDiff, RunComparison};
 use crate::expect::expectation::ExpectedOutputs;
+use crate::expect::shape::OutputShape;
 use crate::guesses::NameGuess;
 use crate::plan::references::final_rows;
 use crate::rows::differences::{RowDifferences, differing_columns, size};
@@ -23,7 +24,7 @@ use aftermath_core::application::cells::is_beside;
 use aftermath_core::application::{Application, Channel, Row, Source, View};
 use aftermath_core::servers::Holdings;
 use aftermath_core::workload::Recorded;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 /// Each input costs a reference run, so with more than these only ids can tell which were given up.
 const TRIED_INPUTS_MAX: usize = 32;
@@ -86,7 +87,12 @@ pub fn suspected(run: &Recorded, expectation: &ExpectedOutputs) -> Vec<String> {
 
 /// Moves the differences that given-up inputs explain into `given_up`. `outputs` are those of `group`.
 /// If a reference run has no result, the differences stay.
-pub fn excuse(comparison: &RunComparison, group: &[usize], outputs: &mut [OutputDiff]) {
+pub fn excuse(
+    comparison: &RunComparison,
+    shape: &OutputShape,
+    group: &[usize],
+    outputs: &mut [OutputDiff],
+) {
     let listed = listed_rows(comparison.application, comparison.run);
     if listed.is_empty() || outputs.iter().all(|it| it.differences.count() == 0) {
         return;
@@ -94,7 +100,7 @@ pub fn excuse(comparison: &RunComparison, group: &[usize], outputs: &mut [Output
     let mut inputs = InputMentions::of(comparison.application).in_rows(&listed);
     let mut doubt = None;
     if inputs.is_empty() {
-        inputs = with_missing_rows(comparison, group, outputs);
+        inputs = with_missing_rows(comparison, shape, group, outputs);
         match flows_in(comparison.application, &inputs) {
             0 => return outputs.iter_mut().for_each(doubt_missing_rows),
             count if count > listed.len() => return,
@@ -108,8 +114,8 @@ pub fn excuse(comparison: &RunComparison, group: &[usize], outputs: &mut [Output
              recovery was seen",
         );
     }
-    let Ok(without) = state_without(comparison, &inputs) else { return };
-    let with = comparison.expectation.shape.state_of(&comparison.expectation.plain);
+    let Ok(without) = state_without(comparison, shape, &inputs) else { return };
+    let with = shape.state_of(&comparison.expectation.plain);
     tracing::debug!(target: "aftermath", "the messages {inputs:?} count as given up");
     for (number, compared) in group.iter().zip(outputs) {
         let rows = RowsOfInputs { with: &with.rows[*number], without: &without.rows[*number] };
@@ -152,16 +158,18 @@ fn excess<'a>(observed: &'a Row, finished: &Row) -> Option<&'a String> {
 
 fn state_without(
     comparison: &RunComparison,
+    shape: &OutputShape,
     inputs: &BTreeSet<usize>,
 ) -> Result<OutputState, String> {
     let messages = 0..comparison.application.messages.len();
     let copies = Vec::from_iter(messages.map(|message| u32::from(!inputs.contains(&message))));
-    Ok(comparison.expectation.shape.state_of(&*comparison.with_copies(&copies)?))
+    Ok(shape.state_of(&*comparison.with_copies(&copies)?))
 }
 
 /// The messages that lack a row of their own.
 fn with_missing_rows(
     comparison: &RunComparison,
+    shape: &OutputShape,
     group: &[usize],
     outputs: &[OutputDiff],
 ) -> BTreeSet<usize> {
@@ -170,9 +178,9 @@ fn with_missing_rows(
     if messages > TRIED_INPUTS_MAX {
         return BTreeSet::new();
     }
-    let with = comparison.expectation.shape.state_of(&comparison.expectation.plain);
+    let with = shape.state_of(&comparison.expectation.plain);
     let lacks_own_row = |message: &usize| {
-        let Ok(without) = state_without(comparison, &BTreeSet::from([*message])) else {
+        let Ok(without) = state_without(comparison, shape, &BTreeSet::from([*message])) else {
             return false;
         };
         group.iter().zip(outputs).any(|(number, OutputDiff { view, differences, .. })| {
@@ -194,8 +202,7 @@ struct RowsOfInputs<'a> {
 impl RowsOfInputs<'_> {
     /// How many rows with this key are due to those inputs.
     fn copies_of(&self, key: &Row) -> usize {
-        let count = |rows: &RowsByKey| rows.get(key).map_or(0, Vec::len);
-        count(self.with).saturating_sub(count(self.without))
+        surplus(self.with, self.without, key)
     }
 
     /// How many rows those inputs add. They add none to a sum.
@@ -205,16 +212,13 @@ impl RowsOfInputs<'_> {
 
     /// For each row without a key that those inputs change, such as a sum, the row that they make of it
     /// and the row itself.
-    fn shared_rows(&self, view: &View) -> BTreeMap<&Row, &Row> {
-        let mut changed = Vec::from_iter(self.with.keys().filter(|it| self.copies_of(it) > 0));
-        let mut shared = BTreeMap::new();
-        for before in self.without.keys() {
+    fn shared_rows(&self, view: &View) -> Vec<(&Row, &Row)> {
+        let mut changed = Vec::from_iter(keys_only_in(self.with, self.without));
+        let mut shared = Vec::new();
+        for before in keys_only_in(self.without, self.with).filter(|it| view.is_keyless(it)) {
             let distance = |place: &usize| differing_columns(changed[*place], before).len();
-            if view.is_keyless(before)
-                && !self.with.contains_key(before)
-                && let Some(place) = (0..changed.len()).min_by_key(distance)
-            {
-                shared.insert(changed.remove(place), before);
+            if let Some(place) = (0..changed.len()).min_by_key(distance) {
+                shared.push((changed.remove(place), before));
             }
         }
         shared
@@ -235,23 +239,32 @@ impl RowsOfInputs<'_> {
         };
         let is_as_without =
             |row: &Row| self.without.get(&view.key_of(row)).is_some_and(|rows| rows.contains(row));
-        let mut taken: Vec<Row> = Vec::new();
         let shared = self.shared_rows(view);
-        found.lost.retain(|key| {
-            if let Some(before) = shared.get(key) {
-                return !found.unexpected.contains(before);
+        let mut unchanged = Vec::new();
+        for &(after, before) in &shared {
+            if found.lost.contains(after)
+                && (remove_one(&mut found.unexpected, before)
+                    || remove_one(&mut found.duplicates, before))
+            {
+                remove_one(&mut found.lost, after);
+                unchanged.push(before.clone());
             }
-            let is_theirs = taken.iter().filter(|it| *it == key).count() < self.copies_of(key);
+        }
+        let mut taken: Vec<Row> = Vec::new();
+        found.lost.retain(|key| {
+            let of_others = shared.iter().filter(|(after, _)| *after == key).count();
+            let is_theirs = count_of(&taken, key) + of_others < self.copies_of(key);
             taken.extend(is_theirs.then(|| key.clone()));
             !is_theirs
         });
         // Without a key, a row in a failed state is one lost and one unexpected row.
         let mut in_other_state = taken.len();
-        let mut unchanged = Vec::new();
         found.unexpected.retain(|row| {
             if is_as_without(row) {
-                unchanged.push(view.key_of(row));
-                return false;
+                let key = view.key_of(row);
+                let is_left = count_of(&unchanged, &key) < surplus(self.without, self.with, &key);
+                unchanged.extend(is_left.then_some(key));
+                return !is_left;
             }
             let is_theirs = view.is_keyless(row) && in_other_state > 0;
             if is_theirs {
@@ -274,4 +287,24 @@ impl RowsOfInputs<'_> {
         found.given_up = taken;
         doubt
     }
+}
+
+/// How many more rows with a key one state of an output has than another.
+fn surplus(one: &RowsByKey, other: &RowsByKey, key: &Row) -> usize {
+    let count = |rows: &RowsByKey| rows.get(key).map_or(0, Vec::len);
+    count(one).saturating_sub(count(other))
+}
+
+/// The key of each row that one state has beyond those of another.
+fn keys_only_in<'a>(one: &'a RowsByKey, other: &'a RowsByKey) -> impl Iterator<Item = &'a Row> {
+    one.keys().flat_map(|key| std::iter::repeat_n(key, surplus(one, other, key)))
+}
+
+fn count_of(rows: &[Row], row: &Row) -> usize {
+    rows.iter().filter(|it| *it == row).count()
+}
+
+/// Returns whether the row was there.
+fn remove_one(rows: &mut Vec<Row>, row: &Row) -> bool {
+    rows.iter().position(|it| it == row).map(|place| rows.remove(place)).is_some()
 }

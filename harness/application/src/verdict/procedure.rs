@@ -71,7 +71,7 @@ impl RunComparison<'_> {
                 Ok(self.against_all(search, &trials))
             }
         })?;
-        given_up::excuse(self, group, &mut outputs);
+        given_up::excuse(self, &shape, group, &mut outputs);
         // Step 4 keeps a difference that the fault may not have made from accusing the application.
         excuses.apply(&mut outputs, &chosen.state)?;
         if !is_explained {

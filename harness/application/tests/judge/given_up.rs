@@ -48,3 +48,33 @@ fn a_deletion_may_be_given_up_unless_it_is_the_last_input() {
     assert_eq!(record.history.unwrap().anomalies[0].kind, "given-up");
     assert_inconclusive(&judge(left, &[1, 2, 3], |_| ()), "lacks rows of the last input");
 }
+
+/// The balances of two wallets, without their names. Only the third input pays into the first.
+fn balances(world: &World, other: u64) -> Vec<Row> {
+    let has_paid = world.applied.iter().any(|input| input.n == 3);
+    let balances = [if has_paid { 9 } else { 6 }, other].map(|it| row([("balance", it)]));
+    [balances.to_vec(), inserts(world)].concat()
+}
+
+#[test]
+fn a_row_that_equals_the_one_of_a_given_up_input_is_still_owed() {
+    let as_after: Rows = |world| balances(world, 9);
+    let as_before: Rows = |world| balances(world, 6);
+    for rows in [as_after, as_before] {
+        assert_held(&judge(rows, &LOSES_3, |_| ()));
+        let removed = judge(rows, &LOSES_3, |rows| drop(rows.remove(1)));
+        let repeated = judge(rows, &LOSES_3, |rows| rows.push(rows[0].clone()));
+        assert_eq!([removed.status, repeated.status], [Status::Broken; 2]);
+    }
+    let corrupt = judge(as_before, &LOSES_3, |rows| rows[0] = row([("balance", 1)]));
+    assert_eq!(corrupt.status, Status::Broken);
+}
+
+#[test]
+fn the_later_rows_of_a_table_may_have_other_row_numbers() {
+    let numbered: Rows = |world| {
+        (1..).zip(world.applied).map(|(id, input)| row([("id", id), ("n", input.n)])).collect()
+    };
+    assert_held(&judge(numbered, &LOSES_3, |_| ()));
+    assert_eq!(judge(numbered, &LOSES_3, |rows| drop(rows.remove(3))).status, Status::Broken);
+}
