@@ -8,7 +8,7 @@ use super::{outputs, settle};
 use crate::cluster::phases::{actions, schedule};
 use crate::error::Result;
 use aftermath_core::application::cells::TORN;
-use aftermath_core::application::{Output, OutputLog};
+use aftermath_core::application::{Output, OutputLog, Row};
 use aftermath_core::workload::LongOutage;
 use std::sync::atomic::Ordering;
 use std::thread::sleep;
@@ -19,6 +19,10 @@ const TICKS: usize = 8;
 
 /// It looks this often whether they have come.
 const PAUSE: Duration = Duration::from_secs(1);
+
+/// The shares of the wait after which a torn file is read again. They are uneven, because a read after
+/// whole periods of a job would find it writing again.
+const PAUSES_FOR_TORN_FILES: [f64; 4] = [0.13, 0.29, 0.21, 0.37];
 
 pub fn execute(progress: &'static Progress) -> Result<()> {
     let Progress { run, plan, .. } = progress;
@@ -50,19 +54,25 @@ pub fn execute(progress: &'static Progress) -> Result<()> {
     Ok(())
 }
 
-/// Reads all outputs. A job may just be writing a file, so one counts as torn only if it still is later.
+/// Reads all outputs. A job may just be writing a file, so one counts as torn only if it stays so.
 fn read_lasting_rows(progress: &Progress) -> Result<()> {
     let run = progress.run;
-    outputs::read_all(progress)?;
-    let mut torn = Vec::new();
-    for log in &run.recorded.lock().application.outputs {
-        torn.extend(log.rows.iter().filter(|row| row.contains_key(TORN)).cloned());
+    let read_torn = || -> Result<Vec<Row>> {
+        outputs::read_all(progress)?;
+        let logs = &run.recorded.lock().application.outputs;
+        let rows = logs.iter().flat_map(|log| &log.rows);
+        Ok(rows.filter(|row| row.contains_key(TORN)).cloned().collect())
+    };
+    let wait = Duration::from_nanos(run.plan.drain_ns.max(progress.plan.window_ns));
+    let mut torn = read_torn()?;
+    for share in PAUSES_FOR_TORN_FILES {
+        if torn.is_empty() {
+            break;
+        }
+        sleep(wait.mul_f64(share));
+        let now = read_torn()?;
+        torn.retain(|row| now.contains(row));
     }
-    if torn.is_empty() {
-        return Ok(());
-    }
-    sleep(Duration::from_nanos(run.plan.drain_ns.max(progress.plan.window_ns)));
-    outputs::read_all(progress)?;
     for log in &mut run.recorded.lock().application.outputs {
         log.rows.retain(|row| !row.contains_key(TORN) || torn.contains(row));
     }
