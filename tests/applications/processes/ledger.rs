@@ -67,6 +67,12 @@ fn a_lost_update_of_a_large_table_is_broken_and_costs_no_precision() {
 
 #[test]
 #[ignore = "gate"]
+fn a_lost_decrement_is_not_taken_for_a_version_that_has_grown() {
+    assert_only_the_bug_breaks(&ledger("bundle", ""), &AFTER_COMMITS, "stock is 9 instead of 8");
+}
+
+#[test]
+#[ignore = "gate"]
 fn a_row_without_its_file_is_broken_and_a_spare_file_is_not() {
     let options = [&AFTER_COMMITS[..], &["--step", "rename"]].concat();
     assert_only_the_bug_breaks(&ledger("upload", ""), &options, "1 row of media_txt was lost");

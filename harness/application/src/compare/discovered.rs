@@ -152,7 +152,8 @@ impl DiscoveredOutput<'_> {
     }
 
     /// Whether a column names a node, has been filled in although the inputs never fill it, or has grown
-    /// from a number that several of their rows share, as the version of an optimistic lock does.
+    /// from a number that several of their rows share, as the version of an optimistic lock does. A
+    /// number that the inputs lower is no such version.
     fn may_record_fault(
         &self,
         view: &View,
@@ -166,8 +167,11 @@ impl DiscoveredOutput<'_> {
         let [observed, expected] = [&wrong.observed, &wrong.expected].map(|row| row.get(column));
         let sharing = written.iter().filter(|it| it.get(column) == expected).count();
         let is_filled_in = expected.is_none_or(String::is_empty) && sharing == written.len();
-        let has_grown = number(&wrong.expected, column)
-            .is_some_and(|usual| number(&wrong.observed, column) > Some(usual));
+        let before = initial.iter().min_by_key(|row| differing_columns(&wrong.expected, row).len());
+        let has_grown = number(&wrong.expected, column).is_some_and(|usual| {
+            let is_above = |row: &Row| number(row, column) > Some(usual);
+            is_above(&wrong.observed) && !before.is_some_and(is_above)
+        });
         let nodes = &self.comparison.run.nodes;
         (sharing > 1 && (is_filled_in || has_grown))
             || observed.is_some_and(|text| nodes.iter().any(|node| text.contains(node)))

@@ -44,6 +44,12 @@ def stock(db, ref, n):
         db.execute("update products set stock = stock - 1 where sku = ?", [n])
 
 
+def bundle(db, ref, n):
+    """Each order takes two of three products, so all three end with the same stock."""
+    if is_first(db, ref):
+        db.execute("update products set stock = stock - 1 where sku <= 3 and sku != ?", [n])
+
+
 def deletion(db, ref, n):
     if is_first(db, ref):
         db.execute("delete from products where sku = ?", [n])
