@@ -1,7 +1,7 @@
 //! Outages of minutes, restarts of servers, calls that fail in a restart, and work that is given up.
 
 use super::project::Project;
-use aftermath_record::record::Record;
+use aftermath_record::record::{Record, Status};
 
 const DEAD_LETTERS: &str = "outputs.dead = { keys = 'dead', given_up = true }";
 
@@ -61,6 +61,15 @@ fn work_under_a_lease_of_an_hour_is_stuck_only_with_a_short_drain_time() {
     assert!(sweep(&project, &options, 3).contains("raise `drain_within` to wait for that"));
     project.edit("app.toml", "drain_within = \"3s\"", "");
     sweep(&project, &options, 0);
+}
+
+#[test]
+#[ignore = "gate"]
+fn work_that_is_deleted_after_an_hour_is_lost() {
+    let project = worker("purges", "");
+    project.edit("app.toml", "drain_within = \"3s\"", "");
+    sweep(&project, &["--faults", "process-crash", "--step", "BLMOVE"], 1);
+    assert_eq!(project.records().iter().filter(|it| it.status == Status::Inconclusive).count(), 0);
 }
 
 #[test]

@@ -67,6 +67,8 @@ try:
     recovery = ("LMOVE", "active", "jobs", "RIGHT", "LEFT")
     if DESIGN == "leases":
         threading.Timer(3600, redis, recovery).start()
+    elif DESIGN == "purges":
+        threading.Timer(3600, redis, ("DEL", "active")).start()
     else:
         redis(*recovery)
 except OSError:

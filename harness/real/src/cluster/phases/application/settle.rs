@@ -148,7 +148,8 @@ fn is_failing(node: &Node) -> bool {
 }
 
 /// Waits for longer, and returns for how long all was quiet in the end. Unless a
-/// row comes, the earlier rows stay the result: the wait may have let some of them expire.
+/// row comes, the earlier rows stay the result: the wait may have let some of them expire. Work that
+/// has vanished meanwhile is no longer held.
 fn confirm(progress: &Progress, wait: Duration) -> Result<Duration> {
     let run = progress.run;
     let earlier = run.recorded.lock().application.clone();
@@ -159,7 +160,13 @@ fn confirm(progress: &Progress, wait: Duration) -> Result<Duration> {
         changes(&run.recorded.lock().application.outputs) > changes(&earlier.outputs);
     if !has_new_rows && !has_met_goals(progress) {
         let observation = &mut run.recorded.lock().application;
-        *observation = Observation { has_ended_early: observation.has_ended_early, ..earlier };
+        let has_ended_early = observation.has_ended_early;
+        let is_held = !observation.holdings.beyond(&progress.plan.normal_holdings).is_empty();
+        let mut holdings = earlier.holdings;
+        if !is_held && !holdings.beyond(&progress.plan.normal_holdings).is_empty() {
+            holdings = observation.holdings.clone();
+        }
+        *observation = Observation { has_ended_early, holdings, ..earlier };
         return Ok(begun.elapsed());
     }
     if has_new_rows {
