@@ -361,7 +361,9 @@ fn repeats_a_number(plain: &RowsByKey, reversed: &RowsByKey, observed: &RowsByKe
 /// The doubt about differences that another order of the inputs may explain.
 fn by_order(found: &RowDifferences) -> String {
     let of_wrong = found.wrong.iter().map(|wrong| (&wrong.observed, &wrong.expected));
-    let of_unexpected = found.unexpected.iter().filter_map(|row| {
+    // Each of these rows is compared with all lost ones, and only the wording depends on them.
+    const EXAMPLES_MAX: usize = 20;
+    let of_unexpected = found.unexpected.iter().take(EXAMPLES_MAX).filter_map(|row| {
         let nearest = found.lost.iter().min_by_key(|lost| differing_columns(row, lost).len());
         Some((row, nearest.filter(|lost| lost.len() == row.len())?))
     });
