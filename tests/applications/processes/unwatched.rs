@@ -81,6 +81,25 @@ fn rejected_inputs_are_not_blamed_on_missing_outputs() {
     ran.complains("404");
 }
 
+#[test]
+#[ignore = "gate"]
+fn only_its_own_name_says_that_an_unreadable_role_keeps_no_data() {
+    let scenario = r#"drain_within = "2s"
+        discovered."k*" = false
+        inputs.orders = { http = "POST http://api:8000/orders", count = 3 }
+        nodes = [
+            { role = "keeper", start = 'exec python3 -BS "$HERE/keeper.py" keeper' },
+            { role = "api", start = 'exec python3 -BS "$HERE/keeper.py" api' },
+        ]"#;
+    let project = Project::of_program("keeper.py", scenario);
+    let command =
+        ["sweep", "app.toml", "--faults", "process-crash", "--step", "answer POST /orders"];
+    let printed = project.aftermath(&command).exits(3).unwrapped();
+    assert!(printed.contains("keeper, whose data cannot be discovered"), "{printed}");
+    project.edit("app.toml", "\"k*\"", "keeper");
+    project.aftermath(&command).exits(0);
+}
+
 mod wide {
     use super::*;
 

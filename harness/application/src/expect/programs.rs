@@ -67,7 +67,8 @@ pub fn unreadable(
             }
         }
     };
-    let is_dropped = |role: &&Role| application.drops(&role.name);
+    // A pattern is meant for tables or keys, so only the role's own name says that it keeps no data.
+    let is_dropped = |role: &&Role| matches!(application.adjustments.get(&role.name), Some(None));
     let roles = spec.roles.iter().filter(|role| !is_dropped(role)).filter(may_keep_data);
     let reason = |Role { name, .. }: &Role| {
         format!(
