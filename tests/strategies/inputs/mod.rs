@@ -149,16 +149,34 @@ fn redelivering_job(scratch: &Scratch, input: &str, first_fails: &str, operators
     scratch.write("job.toml", text)
 }
 
+/// A count in which two repeated clicks make up for two late ones.
+fn job_with_cancelling_inputs(scratch: &Scratch, clicks: usize) -> String {
+    scratch.write("clicks.csv", format!("user\n{}", "a\n".repeat(clicks)));
+    let operators = "count = { kind = 'tumbling-window', from = 'clicks', window = '1s' }
+        out = { kind = 'sink', from = 'count' }";
+    redelivering_job(scratch, "recorded = 'clicks.csv', key = 'user'", "50%", operators)
+}
+
 #[test]
 fn a_repeated_input_does_not_cancel_a_late_one_in_a_count() {
     let scratch = Scratch::new("inputs-cancel");
-    scratch.write("clicks.csv", format!("user\n{}", "a\n".repeat(1_000)));
-    let operators = "count = { kind = 'tumbling-window', from = 'clicks', window = '1s' }
-        out = { kind = 'sink', from = 'count' }";
-    let job = redelivering_job(&scratch, "recorded = 'clicks.csv', key = 'user'", "50%", operators);
+    let job = job_with_cancelling_inputs(&scratch, 1_000);
     aftermath(&["run", &job, "--guarantee", "exactly-once", "--out", &scratch.at("out")]).exits(1);
     let record = records_in(&scratch.at("out")).remove(0);
     assert_eq!((record.counts.wrong, missing_and_repeated(&record)), (0, (2, 2)));
+}
+
+#[test]
+#[ignore = "gate"]
+fn right_counts_do_not_hold_if_inputs_were_dropped_and_cannot_be_counted() {
+    let scratch = Scratch::new("inputs-cancel-uncounted");
+    let job = job_with_cancelling_inputs(&scratch, 20_000);
+    let text = std::fs::read_to_string(&job).unwrap();
+    scratch.write("job.toml", format!("memory_limit_mb = 4\n{text}"));
+    aftermath(&["run", &job, "--out", &scratch.at("out")]).exits(3);
+    let record = records_in(&scratch.at("out")).remove(0);
+    assert_eq!((record.counts.wrong, record.counts.inputs), (0, None));
+    assert!(record.reasons[0].contains("memory_limit_mb"), "{:?}", record.reasons);
 }
 
 #[test]

@@ -3,7 +3,6 @@
 
 use super::{Comparison, state};
 use crate::judge::account::{AccountScope, ExpectedInputs, InputAccount, Miscount, NoAccount};
-use crate::plan::intake::Mishap;
 use crate::world::Ended;
 use aftermath_record::record::{Guarantee, InputCounts, ValueClass};
 
@@ -23,10 +22,8 @@ pub fn account<'a>(case: &'a Comparison) -> Option<&'a Result<InputAccount, NoAc
     Some(case.account.get_or_init(|| {
         let ledger = &case.ledger;
         // A lost input and a repeated one can leave a count as it was.
-        let drops = |mishap| case.run.plan.intake.with(mishap).next().is_some();
         let differs = ledger.wrong().chain(ledger.lost()).next().is_some()
-            || drops(Mishap::Skipped)
-            || drops(Mishap::Late)
+            || case.run.plan.intake.drops_inputs()
             || (scope.judges_timed_outputs && !ledger.duplicates().is_empty())
             || !state::check(case).is_empty();
         if !differs {

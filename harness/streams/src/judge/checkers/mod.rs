@@ -261,6 +261,9 @@ pub fn judge_without(whole: &Comparison, excuse: Option<Excuse>) -> RunVerdict {
         if claims::miscounted::needs_account(&excuses, &claimed) {
             evidence.undecided.extend(evidence.uncounted_inputs.clone());
         }
+    } else if run.plan.intake.drops_inputs() && !observed.gap {
+        // Repeated inputs may have made up for the dropped ones, which only an account would show.
+        evidence.undecided.extend(no_account.map(NoAccount::reason));
     }
     if let (Some(first), Some(at)) = (unexplained.first(), claims::late_timeout(case, &excuses)) {
         evidence.after_healing = AfterHealing::NotSeen(format!(

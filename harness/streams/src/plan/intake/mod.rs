@@ -159,6 +159,11 @@ impl Intake {
         self.mishaps.iter().filter(move |(group, _)| group.mishap == mishap)
     }
 
+    /// Whether a source skips an input, or an operator drops one as late.
+    pub fn drops_inputs(&self) -> bool {
+        self.mishaps.keys().any(|group| matches!(group.mishap, Mishap::Skipped | Mishap::Late))
+    }
+
     /// Whether these further outages would have made more events late than the run has dropped.
     pub fn would_be_late(&self, systems: &Plan, outages: &[SourceOutage]) -> bool {
         let arrivals = &arrivals::of(systems);
