@@ -118,6 +118,18 @@ fn each_of_two_overlapping_outages_has_its_recovery() {
 }
 
 #[test]
+fn two_overlapping_outages_take_as_long_to_recover_from_as_one_of_their_joint_length() {
+    let pause = |at: u32, length: u32| {
+        format!("{{ pause = {{ node = 'in/1' }}, at = '{at}ms', for = '{length}ms' }}")
+    };
+    let time =
+        |faults: &str| record(&text(TUMBLING, &partitioned("500ms", faults))).recovery_time();
+    let whole = time(&pause(301, 330));
+    assert!(whole.at_least_ns() > Some(300 * MS), "{whole:?}");
+    assert_eq!(time(&format!("{}, {}", pause(301, 40), pause(331, 300))), whole);
+}
+
+#[test]
 fn nothing_is_late_if_all_partitions_are_down() {
     let outage = "{ pause = { node = ['in/0', 'in/1'] }, at = '310ms', for = '330ms' }";
     let record = record(&text(TUMBLING, &partitioned("50ms", outage)));

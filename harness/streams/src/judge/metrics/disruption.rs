@@ -19,7 +19,7 @@ use aftermath_judge::lateness::{ExpectedOutput, Fate, FaultSpan, LagSample, lags
 use aftermath_judge::ledger::Ledger;
 use aftermath_judge::outputs::Delivery;
 use aftermath_judge::settling::{Settled, Settling};
-use aftermath_record::record::LAG_MARGIN;
+use aftermath_record::record::{Disruption, LAG_MARGIN, Time};
 use aftermath_systems::claim::FaultKind;
 use aftermath_systems::protocol::Nanos;
 
@@ -76,7 +76,30 @@ pub fn disruptions(
     if let Some(place) = place_of_stop {
         settled.disruptions.remove(place);
     }
+    join_overlapping_outages(&run.plan, recoveries, &mut settled.disruptions);
     settled
+}
+
+/// The inputs that an outage of a source holds back come only after a further outage that overlaps it.
+/// Their outputs then count for that one, although the recovery from the first is not over.
+fn join_overlapping_outages(
+    plan: &RunPlan,
+    recoveries: &[FaultRecovery],
+    disruptions: &mut [Disruption],
+) {
+    for nth in (1..disruptions.len()).rev() {
+        let (first, next) = (&recoveries[nth - 1], &recoveries[nth]);
+        let delays_inputs =
+            plan.intake.with(Mishap::Delayed).any(|(group, _)| group.fault == first.fault);
+        let overlaps = first.at < next.at && next.at <= plan.faults[first.fault].over_at();
+        if delays_inputs && overlaps && disruptions[nth] != Disruption::NONE {
+            let disruption = &mut disruptions[nth - 1];
+            if *disruption == Disruption::NONE {
+                disruption.downtime = Time::Ns(0);
+            }
+            disruption.recovery_time = Time::MoreThanNs(next.at - first.at);
+        }
+    }
 }
 
 /// Compares each output with the one that has its id in the reference run, except on shifted routes.
