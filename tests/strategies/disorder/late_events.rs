@@ -151,6 +151,15 @@ fn an_outage_whose_late_events_cannot_be_planned_does_not_hold() {
     }
 }
 
+#[test]
+fn the_wait_for_a_later_crash_does_not_count_for_a_light_loss_of_messages() {
+    let faults = "
+        { message-loss = { from = 'in/1', to = 'op', probability = '10%' }, at = '110ms', for = '250ms' },
+        { process-crash = { node = 'op' }, at = '700ms', for = '300ms' }";
+    let record = record(&text(TUMBLING, &partitioned("150ms", faults)));
+    assert_eq!(record.status, Status::Held, "{:?}", record.reasons);
+}
+
 mod wide {
     use super::*;
 

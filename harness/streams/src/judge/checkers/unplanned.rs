@@ -78,7 +78,7 @@ fn silent_until(case: &Comparison, fault: &FaultFacts, partition: InstanceId) ->
             LinkEffect::Cut | LinkEffect::Hold | LinkEffect::Reset { .. } => Some(over),
             LinkEffect::Lose { .. } if !planned.effect.is_of_chance() => Some(over),
             LinkEffect::Lose { .. } => {
-                plan.intake.can_go_idle_in(longest_wait_ns(case, partition)).then_some(over)
+                plan.intake.can_go_idle_in(longest_wait_ns(case, partition, over)).then_some(over)
             }
             LinkEffect::Slow { .. } | LinkEffect::Delay { .. } => Some(hit.at + planned.late_ns()),
             _ => None,
@@ -87,11 +87,13 @@ fn silent_until(case: &Comparison, fault: &FaultFacts, partition: InstanceId) ->
     }
 }
 
-/// The longest time for which an input has waited to be processed by a reader of this partition.
-fn longest_wait_ns(case: &Comparison, partition: InstanceId) -> Nanos {
+/// The longest time for which an input has waited to be processed by a reader of this partition. A
+/// reader whose waits all began after `until` is left out: it has started after a later crash.
+fn longest_wait_ns(case: &Comparison, partition: InstanceId, until: Nanos) -> Nanos {
     let systems = &case.run.plan.systems;
     let readers = systems.neighbours(partition).into_iter();
     let machines = readers.flat_map(|reader| &systems.instance(reader).replicas);
     let stints = machines.flat_map(|node| case.run.nodes[node.index()].log.input_waits.stints());
+    let stints = stints.filter(|stint| stint.began.saturating_sub(stint.longest_ns) <= until);
     stints.map(|stint| stint.longest_ns).max().unwrap_or(0)
 }
