@@ -45,6 +45,8 @@ pub struct Verdict {
     certainty: Certainty,
     /// The worst gap in its evidence, with the reason. A run that is not covered has it nowhere else.
     gap: Option<(Unproven, String)>,
+    /// Why its inputs could not be counted.
+    uncounted_inputs: Option<String>,
 }
 
 /// The first thing that is wrong with a run. Runs with the same breach are one finding.
@@ -74,6 +76,7 @@ impl Verdict {
         } else if lack.is_some() {
             self.status = Status::Inconclusive;
             self.unproven = lack;
+            let why = why.or_else(|| self.uncounted_inputs.clone());
             self.reasons.insert(0, not_shown(demanded, why.as_deref()));
         }
     }
@@ -99,6 +102,7 @@ impl Verdict {
         let said = |v: &Verdict| Verdict {
             reasons: Vec::new(),
             gap: None,
+            uncounted_inputs: None,
             breach: None,
             counts: Counts::default(),
             trace_hash: trace_hash(v),
@@ -152,6 +156,7 @@ pub fn judge(run: &RunLog, own: usize, reference: &ReferenceRun) -> Verdict {
         counts,
         certainty: Certainty::of(&evidence, &counts, was_stopped),
         gap: evidence.worst_gap(),
+        uncounted_inputs: evidence.uncounted_inputs,
     }
 }
 
@@ -259,6 +264,7 @@ mod tests {
             counts,
             certainty: Certainty::of(&evidence, &counts, was_stopped),
             gap: evidence.worst_gap(),
+            uncounted_inputs: None,
         }
     }
 
@@ -271,6 +277,18 @@ mod tests {
         verdict.demand(&Claims::ExactlyOnce.guarantee());
         assert_eq!(verdict.status, Status::Inconclusive);
         assert!(verdict.unproven.is_some_and(Unproven::may_hide_a_violation));
+    }
+
+    #[test]
+    fn a_demand_that_is_not_shown_says_why_the_inputs_were_not_counted() {
+        let counts = Counts { expected: 9, delivered: 9, wrong: 3, ..Counts::default() };
+        let uncounted_inputs = Some("a filter hides them".to_string());
+        let evidence = Evidence { uncounted_inputs, ..Evidence::of_stream(&counts) };
+        let mut verdict = verdict(Status::Held, counts, false);
+        verdict.certainty = Certainty::of(&evidence, &counts, false);
+        verdict.uncounted_inputs = evidence.uncounted_inputs;
+        verdict.demand(&Claims::AtLeastOnce.guarantee());
+        assert!(verdict.reasons[0].ends_with("a filter hides them"), "{:?}", verdict.reasons);
     }
 
     #[test]
