@@ -458,7 +458,7 @@ const NOT_REPEATED: &str = "the run differed from the one that it was planned fr
 
 /// The note of a `restart-error` that has found no call to fail.
 const NO_FAILED_CALL: &str =
-    "restart-error was only a crash, since the node made no call of a recovery that could fail";
+    "restart-error was only a crash, since no call of a recovery was recognised";
 
 /// The note of a trial whose recovery has outlasted the longest load.
 const LATE_RECOVERY: &str = "the node was still recovering, or still making new steps, when the \
