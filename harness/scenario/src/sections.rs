@@ -42,9 +42,9 @@ pub struct Header {
     /// `upstream-backup`, `checkpoint-rollback`, and any that you have registered.
     #[schemars(length(min = 1), extend("uniqueItems" = true))]
     pub strategies: Option<Vec<StrategyName>>,
-    /// The simulator to use: the event world (`events`) or `turmoil`. With `both`, every run is
-    /// made in both worlds and the results must agree. With `sample`, all runs are made in the
-    /// event world, and every 20th seed is cross-checked on turmoil.
+    /// The simulator to use: the event world (`events`) or `turmoil`. With `both`, every run of
+    /// up to 20 machines is made in both worlds and the results must agree. With `sample`, all runs
+    /// are made in the event world, and every 20th seed is cross-checked on turmoil.
     pub world: Worlds,
     /// The scenario format version that the file is written for. Default: 1.
     #[schemars(range(min = 1, max = FORMAT_VERSION))]

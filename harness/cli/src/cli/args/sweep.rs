@@ -81,7 +81,7 @@ pub struct SweepArgs {
     /// Like --time-limit, but in CPU time, including that of the tested programs
     #[arg(long, value_name = "TIME", value_parser = time_limit)]
     pub cpu_limit: Option<Duration>,
-    /// Stop the sweep of an application or a cluster after the first broken run
+    /// Stop the sweep of an application or a cluster after the first broken run that is not in the baseline
     #[arg(long)]
     pub fail_fast: bool,
     /// A file of known findings of an application or a cluster; only a new or worse one then fails
