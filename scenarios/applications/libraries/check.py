@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Repeats the sweeps and the kills of docs/job-libraries.md, and compares them with that page.
+"""Repeats the sweeps of docs/job-libraries.md and the kills of README.md, and compares their results.
 
 The numbers of runs and the downtimes are printed and not compared, because the schedule of a seed
 depends on the machine.
@@ -17,6 +17,7 @@ from pathlib import Path
 HERE = Path(__file__).resolve().parent
 ROOT = HERE.parents[2]
 PAGE = ROOT / "docs/job-libraries.md"
+KILLS = HERE / "README.md"
 # The first cell of a row has the library, its version, a link to its scenario, and perhaps a case.
 FIRST_CELL = re.compile(r"\[\S+ (?P<version>\S+)\]\(\.\./(?P<scenario>\S+)\)(, (?P<case>.+))?")
 # The kinds of anomaly as the page names them, and their fields in a record's counts.
@@ -173,9 +174,8 @@ def main() -> None:
     parser.add_argument("parts", nargs="*", help="the rows and kills to check; default: all")
     parser.add_argument("--list", action="store_true", help="print the names of the parts")
     options = parser.parse_args()
-    page = PAGE.read_text()
-    rows = read_rows(page)
-    kills = read_kills(page)
+    rows = read_rows(PAGE.read_text())
+    kills = read_kills(KILLS.read_text())
     names = [row.name for row in rows] + list(kills)
     if options.list:
         print("\n".join(names))
