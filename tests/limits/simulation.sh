@@ -195,10 +195,15 @@ part_length() {
 
 part_rows() {
     local strategy
-    for strategy in amnesia active-standby passive-standby upstream-backup checkpoint-rollback; do
+    for strategy in active-standby passive-standby upstream-backup checkpoint-rollback; do
         scenario "$strategy" "$COUNT" "$(generated 5000000 1000 10000)" "$(loss count 100s)"
         expect "5 million generated tuples, $strategy" 0 "1 run"
     done
+    # Wrong totals have a verdict only if their inputs can be counted.
+    scenario amnesia "$COUNT" "$(generated 1800000 1000 10000)" "$(loss count 100s)"
+    expect "1.8 million counted inputs" 0 "amnesia 1,003,007 3,017"
+    scenario amnesia "$COUNT" "$(generated 5000000 1000 10000)" "$(loss count 100s)"
+    expect "5 million generated tuples, amnesia" 3 "their ids need too much memory"
     scenario amnesia "$COUNT" "$(generated 5000001 1000 10000)"
     expect "one more" 2 "must be from 1 to 5000000"
     scenario checkpoint-rollback 'pipeline = { name = "diamond" }' "$(generated 5000000 1000 10000)"
