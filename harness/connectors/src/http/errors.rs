@@ -5,11 +5,18 @@ use aftermath_core::application::RefusedKey;
 use std::fs::{self, File};
 use std::io::{self, ErrorKind, Write};
 use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicU32, Ordering};
+use std::time::Duration;
 
 const REFUSED_KEYS: &str = "refused-keys.jsonl";
 
 /// While this file exists, all calls fail without an effect.
 const OUTAGE: &str = "outage";
+
+/// After so many calls of one outage, each further one takes [`SLOW_FAILURE`], as at an overloaded
+/// service. A program that retries without a pause would otherwise make 200,000 calls in 180 s.
+const FAST_FAILURES: u32 = 1_000;
+const SLOW_FAILURE: Duration = Duration::from_millis(100);
 
 const BEFORE_EFFECT: &str = "before its effect";
 const AFTER_EFFECT: &str = "after its effect";
@@ -56,7 +63,20 @@ impl OrderedError {
 
     /// As [`OrderedError::take`], for the stand-in, whose calls also fail during an outage.
     pub(crate) fn for_next_call(&self) -> Option<bool> {
-        self.take().or_else(|| self.0.with_file_name(OUTAGE).exists().then_some(false))
+        self.take().or_else(|| self.meets_outage().then_some(false))
+    }
+
+    fn meets_outage(&self) -> bool {
+        // A process has one stand-in.
+        static FAILED_CALLS: AtomicU32 = AtomicU32::new(0);
+        if !self.0.with_file_name(OUTAGE).exists() {
+            FAILED_CALLS.store(0, Ordering::Relaxed);
+            return false;
+        }
+        if FAILED_CALLS.fetch_add(1, Ordering::Relaxed) >= FAST_FAILURES {
+            std::thread::sleep(SLOW_FAILURE);
+        }
+        true
     }
 }
 
