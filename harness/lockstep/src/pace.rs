@@ -1,4 +1,4 @@
-//! Recognises two kinds of loop that would take most of the CPU time of a run, and achieve nothing.
+//! Recognises three kinds of loop that would take most of the CPU time of a run, and achieve nothing.
 //! [`crate::pacing`] slows them down, by delays that Linux and a real network may cause too.
 //!
 //! - A *poller* sleeps for a few µs again and again, to look at what the other threads of its
@@ -6,6 +6,8 @@
 //! - In a *storm*, processes answer each other's messages at once and without end, as the voters of
 //!   Kafka do until one of them leads. Since a link has no latency and computing is free, a
 //!   second of that would have 400,000 calls. So each message of a storm takes some time.
+//! - A *redialler* connects again at once whenever it is refused, for as long as its server is down.
+//!   It pauses for a small share of that time, so that the length of the outage hardly changes.
 
 use crate::call::{MICROSECOND, MILLISECOND};
 use serde::{Deserialize, Serialize};
@@ -29,6 +31,22 @@ const STORM_PAUSES: u32 = 800;
 /// A storm is over if a thread has had nothing to answer for this long.
 const STORM_GAP_NS: i64 = 5 * MILLISECOND;
 
+/// A thread is a redialler after this many refused connections without time ever jumping.
+const REDIALS: u32 = 1_000;
+
+/// A redialler pauses for the time since its first refusal, divided by this, and at most for the maximum.
+const REDIAL_PAUSE_DIVISOR: i64 = 500;
+const REDIAL_PAUSE_MAX_NS: i64 = 100 * MILLISECOND;
+
+/// The connections of a thread that were refused in a row.
+#[derive(Clone, Default, Serialize, Deserialize)]
+struct Refusals {
+    count: u32,
+    first_ns: i64,
+    /// When the pause after the last one ended.
+    resumed_ns: i64,
+}
+
 /// What is known of the loop that a thread may be in.
 #[derive(Clone, Default, Serialize, Deserialize)]
 pub struct Pace {
@@ -38,7 +56,8 @@ pub struct Pace {
     /// How often in a row it has sent after receiving.
     answers: u32,
     last_answer_ns: i64,
-    owes_pause: bool,
+    refusals: Refusals,
+    owed_pause_ns: Option<i64>,
 }
 
 impl Pace {
@@ -62,7 +81,7 @@ impl Pace {
 
     /// How long the thread must pause after the call that it has just made.
     pub fn take_pause(&mut self) -> Option<i64> {
-        std::mem::take(&mut self.owes_pause).then_some(STORM_PAUSE_NS)
+        self.owed_pause_ns.take()
     }
 
     /// Notes that the thread has sent to the network. Time has last jumped at `last_jump_ns`.
@@ -79,7 +98,24 @@ impl Pace {
         };
         self.answers = if goes_on { self.answers + 1 } else { 1 };
         self.last_answer_ns = now_ns;
-        self.owes_pause = self.answers > STORM_ANSWERS;
+        self.owed_pause_ns = (self.answers > STORM_ANSWERS).then_some(STORM_PAUSE_NS);
+    }
+
+    /// Notes that a connection of the thread was refused. Time has last jumped at `last_jump_ns`.
+    pub fn note_refusal(&mut self, now_ns: i64, last_jump_ns: i64) {
+        let refusals = &mut self.refusals;
+        let goes_on = if refusals.count > REDIALS {
+            now_ns - refusals.resumed_ns < STORM_GAP_NS
+        } else {
+            refusals.count > 0 && last_jump_ns <= refusals.resumed_ns
+        };
+        if !goes_on {
+            *refusals = Refusals { count: 0, first_ns: now_ns, resumed_ns: now_ns };
+        }
+        refusals.count = refusals.count.saturating_add(1);
+        let share_ns = (now_ns - refusals.first_ns) / REDIAL_PAUSE_DIVISOR;
+        self.owed_pause_ns = (refusals.count > REDIALS).then(|| share_ns.min(REDIAL_PAUSE_MAX_NS));
+        refusals.resumed_ns = now_ns + self.owed_pause_ns.unwrap_or(0);
     }
 }
 
@@ -97,6 +133,31 @@ mod tests {
             pauses += u32::from(pace.take_pause().is_some());
         }
         pauses
+    }
+
+    /// Redials for 180 s, with this sleep after each attempt. Returns the attempts and the last pause.
+    fn redial(sleep_ns: i64) -> (u32, i64) {
+        let mut pace = Pace::default();
+        let (mut now_ns, mut last_jump_ns, mut attempts, mut pause_ns) = (0, 0, 0, 0);
+        while now_ns < 180_000 * MILLISECOND {
+            now_ns += 20 * MICROSECOND;
+            attempts += 1;
+            pace.note_refusal(now_ns, last_jump_ns);
+            pause_ns = pace.take_pause().unwrap_or(0);
+            if pause_ns + sleep_ns > 0 {
+                now_ns += pause_ns + sleep_ns;
+                last_jump_ns = now_ns;
+            }
+        }
+        (attempts, pause_ns)
+    }
+
+    #[test]
+    fn only_a_thread_that_redials_without_a_sleep_is_slowed() {
+        let (attempts, pause_ns) = redial(0);
+        assert!((5_000..7_000).contains(&attempts), "{attempts}");
+        assert_eq!(pause_ns, REDIAL_PAUSE_MAX_NS);
+        assert_eq!(redial(980 * MICROSECOND), (180_000, 0));
     }
 
     #[test]

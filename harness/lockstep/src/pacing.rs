@@ -1,4 +1,4 @@
-//! Slows down the pollers and the storms that [`crate::pace`] describes.
+//! Slows down the pollers, storms and rediallers that [`crate::pace`] describes.
 
 use crate::call::{Call, MILLISECOND, Outcome};
 use crate::changes::{Direction, is_passive};
@@ -10,15 +10,19 @@ use crate::watchers::lock;
 use crate::world::World;
 use aftermath_interpose::trace::arch::calls::*;
 use aftermath_interpose::trace::step::Tracee;
+use libc::ECONNREFUSED;
 
 /// A poller's sleep ends at most this late.
 const OVERSLEEP_NS: i64 = MILLISECOND;
 
 impl World {
-    /// Follows an attempt at a call, to find pollers and storms.
+    /// Follows an attempt at a call, to find those loops.
     pub fn note_pace(&mut self, call: &Call, outcome: &Outcome) {
         if is_passive(call.number) {
             return;
+        }
+        if matches!(outcome, Outcome::Done(result) if *result == -i64::from(ECONNREFUSED)) {
+            self.note_refusal(call);
         }
         let now_ns = self.time.now;
         let last_jump_ns = self.last_jump_ns;
@@ -33,6 +37,12 @@ impl World {
             Some(Direction::Out) => pace.note_send(now_ns, last_jump_ns),
             None => {}
         }
+    }
+
+    /// Notes that this call tells its thread of a refused connection.
+    pub fn note_refusal(&mut self, call: &Call) {
+        let (now_ns, last_jump_ns) = (self.time.now, self.last_jump_ns);
+        self.thread(call.thread).pace.note_refusal(now_ns, last_jump_ns);
     }
 
     /// Whether a thread sleeps on although it has reached its deadline. If so, it is woken later.

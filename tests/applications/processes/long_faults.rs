@@ -1,6 +1,7 @@
 //! Outages of minutes, restarts of servers, calls that fail in a restart, and work that is given up.
 
 use super::project::Project;
+use crate::support::{finish, text_of};
 use aftermath_record::record::{Record, Status};
 
 const DEAD_LETTERS: &str = "outputs.dead = { keys = 'dead', given_up = true }";
@@ -43,6 +44,23 @@ fn three_attempts_survive_an_error_and_no_outage() {
     sweep(&project, &["--faults", "error-reply"], 0);
     let printed = sweep_mail_outage(&project, 1);
     assert!(printed.contains("and to all calls for 180 s: 2 rows of mails lost"), "{printed}");
+}
+
+#[test]
+#[ignore = "gate"]
+fn a_program_that_retries_without_a_pause_needs_only_thousands_of_attempts() {
+    let project = worker("", "");
+    let program = text_of("tests/applications/processes/programs/impatient.py");
+    project.folder.write("receipts.py", program);
+    for step in ["POST /mails", "LREM"] {
+        sweep(&project, &["--faults", "outage", "--step", step, "--limit", "1"], 0);
+        let mut logs = project.command("sh");
+        logs.args(["-c", "cat aftermath-out/runs/*/*/*/worker1.log"]);
+        let log = finish(logs).exits(0).stdout;
+        let counts = log.lines().filter_map(|line| line.strip_prefix("attempts ")?.parse().ok());
+        let most: u32 = counts.max().unwrap();
+        assert!((1_000..10_000).contains(&most), "{step}: {most}");
+    }
 }
 
 #[test]

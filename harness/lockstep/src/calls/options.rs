@@ -150,6 +150,9 @@ impl World {
                 Err(_) => return Ok(Outcome::Pass),
             },
         };
+        if (level, optname) == (SOL_SOCKET, SO_ERROR) && value == ECONNREFUSED.to_ne_bytes() {
+            self.note_refusal(call);
+        }
         value.truncate(room);
         call.write_sized(optval, optlen, &value)?;
         Ok(Outcome::Done(0))
