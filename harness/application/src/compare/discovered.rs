@@ -162,12 +162,16 @@ impl DiscoveredOutput<'_> {
         column: &str,
     ) -> bool {
         let initial = BTreeSet::from_iter(view.reduce(log.initial_rows()));
-        let mut written = view.reduce(&log.rows);
-        written.retain(|row| !initial.contains(row));
+        let (kept, written): (Vec<Row>, Vec<Row>) =
+            view.reduce(&log.rows).into_iter().partition(|row| initial.contains(row));
+        let kept = BTreeSet::from_iter(kept);
         let [observed, expected] = [&wrong.observed, &wrong.expected].map(|row| row.get(column));
         let sharing = written.iter().filter(|it| it.get(column) == expected).count();
         let is_filled_in = expected.is_none_or(String::is_empty) && sharing == written.len();
-        let before = initial.iter().min_by_key(|row| differing_columns(&wrong.expected, row).len());
+        let is_same_row = |row: &&Row| {
+            wrong.key.iter().all(|(name, text)| name == column || row.get(name) == Some(text))
+        };
+        let before = initial.difference(&kept).find(is_same_row);
         let has_grown = number(&wrong.expected, column).is_some_and(|usual| {
             let is_above = |row: &Row| number(row, column) > Some(usual);
             is_above(&wrong.observed) && !before.is_some_and(is_above)

@@ -209,6 +209,8 @@ def set_up(db):
         create table products as
             with recursive all_of(sku) as (select 1 union all select sku + 1 from all_of limit {SEEDED})
             select sku, 10 as stock, hex(randomblob(16)) as token from all_of;""")
+    if os.environ["DESIGN"] == "versions":
+        db.execute("insert into plans values ('older', 7)")
     os.mkdir("media")
 
 
