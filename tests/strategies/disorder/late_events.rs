@@ -122,11 +122,14 @@ fn two_overlapping_outages_take_as_long_to_recover_from_as_one_of_their_joint_le
     let pause = |at: u32, length: u32| {
         format!("{{ pause = {{ node = 'in/1' }}, at = '{at}ms', for = '{length}ms' }}")
     };
-    let time =
-        |faults: &str| record(&text(TUMBLING, &partitioned("500ms", faults))).recovery_time();
-    let whole = time(&pause(301, 330));
-    assert!(whole.at_least_ns() > Some(300 * MS), "{whole:?}");
-    assert_eq!(time(&format!("{}, {}", pause(301, 40), pause(331, 300))), whole);
+    let time = |pauses: &[(u32, u32)]| {
+        let faults = Vec::from_iter(pauses.iter().map(|(at, length)| pause(*at, *length)));
+        record(&text(TUMBLING, &partitioned("50ms", &faults.join(", ")))).recovery_time()
+    };
+    let whole = time(&[(301, 524)]);
+    assert!(whole.at_least_ns() > Some(500 * MS), "{whole:?}");
+    assert_eq!(time(&[(301, 330), (625, 200)]), whole);
+    assert_eq!(time(&[(301, 330), (420, 2), (625, 200)]), whole);
 }
 
 #[test]

@@ -87,12 +87,14 @@ fn join_overlapping_outages(
     recoveries: &[FaultRecovery],
     disruptions: &mut [Disruption],
 ) {
+    let holds_inputs_at = |outage: &FaultRecovery, at: Nanos| {
+        at <= plan.faults[outage.fault].over_at()
+            && plan.intake.with(Mishap::Delayed).any(|(group, _)| group.fault == outage.fault)
+    };
     for nth in (1..disruptions.len()).rev() {
         let (first, next) = (&recoveries[nth - 1], &recoveries[nth]);
-        let delays_inputs =
-            plan.intake.with(Mishap::Delayed).any(|(group, _)| group.fault == first.fault);
-        let overlaps = first.at < next.at && next.at <= plan.faults[first.fault].over_at();
-        if delays_inputs && overlaps && disruptions[nth] != Disruption::NONE {
+        let overlaps = recoveries[..nth].iter().any(|earlier| holds_inputs_at(earlier, next.at));
+        if overlaps && first.at < next.at && disruptions[nth] != Disruption::NONE {
             let disruption = &mut disruptions[nth - 1];
             if *disruption == Disruption::NONE {
                 disruption.downtime = Time::Ns(0);
