@@ -42,4 +42,8 @@ pub enum StallOrder {
     /// Answers 1 if the lock of the thread that a fault has stalled between two transactions made a
     /// commit fail, and 0 otherwise.
     HasObstructed { fault: usize },
+    /// From now on, a thread that reconnects without a pause may be slowed down.
+    SlowRediallers,
+    /// Takes one such order back. Answers with the host of a thread that was slowed plus one, or with 0.
+    ReleaseRediallers,
 }

@@ -102,7 +102,8 @@ impl Pace {
     }
 
     /// Notes that a connection of the thread was refused. Time has last jumped at `last_jump_ns`.
-    pub fn note_refusal(&mut self, now_ns: i64, last_jump_ns: i64) {
+    /// Returns whether the thread is a redialler.
+    pub fn note_refusal(&mut self, now_ns: i64, last_jump_ns: i64) -> bool {
         let refusals = &mut self.refusals;
         let goes_on = if refusals.count > REDIALS {
             now_ns - refusals.resumed_ns < STORM_GAP_NS
@@ -116,6 +117,7 @@ impl Pace {
         let share_ns = (now_ns - refusals.first_ns) / REDIAL_PAUSE_DIVISOR;
         self.owed_pause_ns = (refusals.count > REDIALS).then(|| share_ns.min(REDIAL_PAUSE_MAX_NS));
         refusals.resumed_ns = now_ns + self.owed_pause_ns.unwrap_or(0);
+        self.owed_pause_ns.is_some()
     }
 }
 

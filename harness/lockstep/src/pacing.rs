@@ -15,6 +15,14 @@ use libc::ECONNREFUSED;
 /// A poller's sleep ends at most this late.
 const OVERSLEEP_NS: i64 = MILLISECOND;
 
+/// Rediallers are slowed only during a long fault. The supervisor must learn of it, because a slowed
+/// thread may not reach the limit of its attempts.
+#[derive(Default)]
+pub struct Redialling {
+    pub long_faults: usize,
+    pub slowed_host: Option<usize>,
+}
+
 impl World {
     /// Follows an attempt at a call, to find those loops.
     pub fn note_pace(&mut self, call: &Call, outcome: &Outcome) {
@@ -41,8 +49,11 @@ impl World {
 
     /// Notes that this call tells its thread of a refused connection.
     pub fn note_refusal(&mut self, call: &Call) {
+        let Some(host) = call.host.filter(|_| self.redialling.long_faults > 0) else { return };
         let (now_ns, last_jump_ns) = (self.time.now, self.last_jump_ns);
-        self.thread(call.thread).pace.note_refusal(now_ns, last_jump_ns);
+        if self.thread(call.thread).pace.note_refusal(now_ns, last_jump_ns) {
+            self.redialling.slowed_host = Some(host);
+        }
     }
 
     /// Whether a thread sleeps on although it has reached its deadline. If so, it is woken later.

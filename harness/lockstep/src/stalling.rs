@@ -45,6 +45,14 @@ impl World {
             },
             StallOrder::Count { fault } => self.stalls.count(fault),
             StallOrder::HasObstructed { fault } => self.stalls.obstructions.contains(&fault).into(),
+            StallOrder::SlowRediallers => {
+                self.redialling.long_faults += 1;
+                0
+            }
+            StallOrder::ReleaseRediallers => {
+                self.redialling.long_faults -= 1;
+                self.redialling.slowed_host.map_or(0, |host| host as u64 + 1)
+            }
         }
     }
 

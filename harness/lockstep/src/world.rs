@@ -6,6 +6,7 @@ use crate::call::Call;
 use crate::changes::Changes;
 use crate::file::{Inode, PassedSocket};
 use crate::notes::Notes;
+use crate::pacing::Redialling;
 use crate::procfs;
 use crate::stalls::Stalls;
 use crate::stream::Streams;
@@ -57,6 +58,7 @@ pub struct World {
     pub activity: Activity,
     /// The virtual time at which all threads last waited.
     pub last_jump_ns: i64,
+    pub redialling: Redialling,
     /// The simulated sockets that are on their way to another process.
     pub passed: Vec<PassedSocket>,
     /// The virtual date of the last write to each file.
@@ -114,6 +116,7 @@ impl World {
             streams: Streams::new()?,
             changes: Changes::default(),
             last_jump_ns: 0,
+            redialling: Redialling::default(),
             passed: Vec::new(),
             modified: BTreeMap::new(),
             begun: real_date(),

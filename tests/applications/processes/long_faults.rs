@@ -46,21 +46,31 @@ fn three_attempts_survive_an_error_and_no_outage() {
     assert!(printed.contains("and to all calls for 180 s: 2 rows of mails lost"), "{printed}");
 }
 
-#[test]
-#[ignore = "gate"]
-fn a_program_that_retries_without_a_pause_needs_only_thousands_of_attempts() {
-    let project = worker("", "");
+/// Gives each of the two servers of `impatient.py` an outage. Returns what each sweep has printed.
+fn sweep_outages_with_pause(seconds: &str, exit_code: i32) -> [String; 2] {
+    let project = worker(seconds, "");
     let program = text_of("tests/applications/processes/programs/impatient.py");
     project.folder.write("receipts.py", program);
-    for step in ["POST /mails", "LREM"] {
-        sweep(&project, &["--faults", "outage", "--step", step, "--limit", "1"], 0);
+    ["POST /mails", "LREM"].map(|step| {
+        let printed =
+            sweep(&project, &["--faults", "outage", "--step", step, "--limit", "1"], exit_code);
         let mut logs = project.command("sh");
         logs.args(["-c", "cat aftermath-out/runs/*/*/*/worker1.log"]);
         let log = finish(logs).exits(0).stdout;
         let counts = log.lines().filter_map(|line| line.strip_prefix("attempts ")?.parse().ok());
         let most: u32 = counts.max().unwrap();
-        assert!((1_000..10_000).contains(&most), "{step}: {most}");
-    }
+        assert!((1_500..10_000).contains(&most), "{step}: {most}");
+        printed
+    })
+}
+
+#[test]
+#[ignore = "gate"]
+fn retries_without_a_pause_are_slowed_down_and_then_prove_nothing() {
+    let [at_stand_in, at_server] = sweep_outages_with_pause("0", 3);
+    assert!(at_stand_in.contains("a failed call was repeated thousands of times"), "{at_stand_in}");
+    assert!(at_server.contains("worker1 reconnected thousands of times"), "{at_server}");
+    sweep_outages_with_pause("0.1", 0);
 }
 
 #[test]

@@ -5,17 +5,21 @@ use aftermath_core::application::RefusedKey;
 use std::fs::{self, File};
 use std::io::{self, ErrorKind, Write};
 use std::path::{Path, PathBuf};
-use std::sync::atomic::{AtomicU32, Ordering};
-use std::time::Duration;
+use std::sync::Mutex;
+use std::time::{Duration, Instant};
 
 const REFUSED_KEYS: &str = "refused-keys.jsonl";
 
 /// While this file exists, all calls fail without an effect.
 const OUTAGE: &str = "outage";
 
-/// After so many calls of one outage, each further one takes [`SLOW_FAILURE`], as at an overloaded
-/// service. A program that retries without a pause would otherwise make 200,000 calls in 180 s.
-const FAST_FAILURES: u32 = 1_000;
+/// This file shows that the stand-in has slowed calls down.
+const SLOWED: &str = "slowed";
+
+/// A program that retries without a pause would make 200,000 calls in an outage of 180 s. An outage
+/// allows a burst of calls, and one more in each period. From then on, each takes [`SLOW_FAILURE`].
+const BURST: u128 = 1_000;
+const PERIOD: Duration = Duration::from_millis(5);
 const SLOW_FAILURE: Duration = Duration::from_millis(100);
 
 const BEFORE_EFFECT: &str = "before its effect";
@@ -66,17 +70,49 @@ impl OrderedError {
         self.take().or_else(|| self.meets_outage().then_some(false))
     }
 
+    /// Whether the calls of an outage have come so fast that the stand-in has slowed them down.
+    pub fn has_slowed_calls(&self) -> bool {
+        self.0.with_file_name(SLOWED).exists()
+    }
+
     fn meets_outage(&self) -> bool {
         // A process has one stand-in.
-        static FAILED_CALLS: AtomicU32 = AtomicU32::new(0);
-        if !self.0.with_file_name(OUTAGE).exists() {
-            FAILED_CALLS.store(0, Ordering::Relaxed);
-            return false;
-        }
-        if FAILED_CALLS.fetch_add(1, Ordering::Relaxed) >= FAST_FAILURES {
+        static PRESENT: Mutex<Option<Outage>> = Mutex::new(None);
+        let is_on = self.0.with_file_name(OUTAGE).exists();
+        let is_flooded = {
+            let mut outage = PRESENT.lock().expect("counting does not panic");
+            if !is_on {
+                *outage = None;
+                return false;
+            }
+            outage.get_or_insert_with(Outage::begin).count_call()
+        };
+        // Without the file, the run could hold although it has not seen all attempts.
+        if is_flooded && File::create(self.0.with_file_name(SLOWED)).is_ok() {
             std::thread::sleep(SLOW_FAILURE);
         }
         true
+    }
+}
+
+/// The calls that have failed in one outage.
+struct Outage {
+    first_call: Instant,
+    calls: u128,
+    is_flooded: bool,
+}
+
+impl Outage {
+    fn begin() -> Outage {
+        Outage { first_call: Instant::now(), calls: 0, is_flooded: false }
+    }
+
+    /// Returns whether the calls have ever come faster than is allowed.
+    fn count_call(&mut self) -> bool {
+        self.calls += 1;
+        let allowed = BURST + self.first_call.elapsed().as_nanos() / PERIOD.as_nanos();
+        self.is_flooded |= self.calls > allowed;
+        self.is_flooded
     }
 }
 

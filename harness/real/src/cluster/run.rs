@@ -113,6 +113,14 @@ impl Run {
         }
     }
 
+    /// `what` has happened so often in an outage that it was slowed down.
+    pub fn doubt_slowed_retries(&self, what: &str) {
+        self.doubt(format!(
+            "{what} thousands of times without a pause, which aftermath slowed down, so a limit on \
+             those attempts would not have shown; let the program wait 10 ms or more between them"
+        ));
+    }
+
     /// "c2, the client of n2".
     pub fn describe_client(&self, client: usize) -> String {
         format!("c{}, the client of {}", client + 1, self.nodes[self.clients[client].node].name())

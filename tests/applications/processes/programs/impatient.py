@@ -1,11 +1,17 @@
-"""A worker that mails a receipt for each job in Redis, and repeats each failed call at once."""
+"""A worker that mails a receipt for each job in Redis, and repeats a failed call after $DESIGN seconds."""
 
+import os
 import socket
+import time
+
+PAUSE = float(os.environ["DESIGN"])
 
 
 def exchange(address, request):
     """With a timeout, Python connects without blocking, and then asks the socket for its error."""
     for attempt in range(10**9):
+        if attempt and PAUSE:
+            time.sleep(PAUSE)
         try:
             with socket.create_connection(address, timeout=600 if attempt % 2 else None) as peer:
                 peer.sendall(request.encode())

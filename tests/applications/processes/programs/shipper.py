@@ -36,6 +36,8 @@ def send(order):
         is_sent = partner.getresponse().status == 200
     except OSError:
         is_sent = False
+    if not is_sent:
+        time.sleep(0.2)
     return is_sent or DESIGN == "ignores errors"
 
 

@@ -61,7 +61,11 @@ pub fn inject(fault: CallFault, target: &Target) -> Result<()> {
 
 pub fn heal(target: &Target) -> Result<()> {
     if lasts(target) {
-        ordered_error(target).set_outage(false)?;
+        let error = ordered_error(target);
+        error.set_outage(false)?;
+        if error.has_slowed_calls() {
+            target.run.doubt_slowed_retries("a failed call was repeated");
+        }
     }
     Ok(())
 }

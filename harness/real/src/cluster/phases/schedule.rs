@@ -162,10 +162,24 @@ fn run_group<'r>(
     in_parallel(&injected, Active::complete).into_iter().collect::<Result<()>>()?;
     if !injected.iter().all(Active::is_momentary) {
         let Some(for_ns) = run.plan.faults[group[0]].for_ns else { return Ok(injected) };
-        sleep_until(started + Duration::from_nanos(for_ns));
+        wait_out(run, &run.plan.faults[group[0]], started + Duration::from_nanos(for_ns));
     }
     heal(injected)?;
     Ok(Vec::new())
+}
+
+/// Waits for the end of a fault. An application that reconnects without a pause would make millions
+/// of attempts during a long one, so it is slowed down.
+fn wait_out(run: &Run, fault: &HostFault, end: Instant) {
+    if !(fault.is_long() && run.spec.deterministic && run.spec.application.is_some()) {
+        return sleep_until(end);
+    }
+    Order::SlowRediallers.give();
+    sleep_until(end);
+    if let Some(host) = (Order::ReleaseRediallers.give() as usize).checked_sub(1) {
+        let name = run.nodes.get(host).map_or("a client", |node| node.name());
+        run.doubt_slowed_retries(&format!("{name} reconnected"));
+    }
 }
 
 /// How long the node of a step stays halted from now on. A short fault must not last longer than it

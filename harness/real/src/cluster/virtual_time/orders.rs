@@ -77,6 +77,10 @@ pub enum Order {
     /// The programs of an application have started, and nothing has read their files yet. This order
     /// takes no virtual time.
     EndStart,
+    /// A long fault starts, during which a thread that reconnects without a pause is slowed down.
+    SlowRediallers,
+    /// That fault is over. Answers with the host of a thread that was slowed plus one, or with 0.
+    ReleaseRediallers,
 }
 
 /// Whether the simulator looks at the points of every run with this plan, and so must be told when

@@ -214,6 +214,8 @@ impl Supervisor for Faults {
                 let receiver = self.delays.receiver(fault);
                 return Ok(Answer::Number(receiver.map_or(0, |host| host as u64 + 1)));
             }
+            Order::SlowRediallers => return Ok(Answer::Stall(StallOrder::SlowRediallers)),
+            Order::ReleaseRediallers => return Ok(Answer::Stall(StallOrder::ReleaseRediallers)),
             Order::EndStart => return Ok(Answer::EndStart),
             Order::AwaitRefusal => return Ok(Answer::AwaitRefusal),
             Order::StartLoad(elapsed_ns) => {
