@@ -151,19 +151,19 @@ mod wide {
             by_seed(out).into_iter().map(|record| record.trace_hash).collect()
         };
         let out = scratch.at("out");
-        campaign(&file, "recovery", &out, &["--seeds", "0..5", "--jobs", "3"]).exits(0);
+        campaign(&file, "recovery", &out, &["--seeds", "0..8", "--jobs", "3"]).exits(0);
         let whole = hashes(&out);
         let is_aimed = |record: &Record| record.schedule.as_ref().unwrap().contains("step = ");
-        assert!(by_seed(&out).iter().any(is_aimed));
+        assert!(is_aimed(&by_seed(&out)[7]));
 
         // The folder now looks as if the campaign had been killed during two of its runs.
         let records = format!("{out}/records.jsonl");
         let text = fs::read_to_string(&records).unwrap();
-        let is_kept = |line: &&str| !line.contains(&whole[2]) && !line.contains(&whole[4]);
+        let is_kept = |line: &&str| !line.contains(&whole[2]) && !line.contains(&whole[7]);
         let kept: Vec<&str> = text.lines().filter(is_kept).collect();
         fs::write(&records, kept.join("\n") + "\n").unwrap();
-        let ran = campaign(&file, "recovery", &out, &["--seeds", "0..5", "--jobs", "1"]).exits(0);
-        assert!(ran.unwrapped().contains("3 of them done before"));
+        let ran = campaign(&file, "recovery", &out, &["--seeds", "0..8", "--jobs", "1"]).exits(0);
+        assert!(ran.unwrapped().contains("6 of them done before"));
         assert_eq!(hashes(&out), whole);
     }
 
