@@ -2,7 +2,7 @@
 //! stale or incomplete.
 
 use super::project::Project;
-use crate::support::text_of;
+use crate::support::{Ran, text_of};
 use std::fs;
 
 /// The shop, which starts only if `condition` succeeds after a task with this script.
@@ -16,17 +16,20 @@ fn shop_with_task(script: &str, condition: &str) -> Project {
     project
 }
 
-fn exit_of_sweep_is(project: &Project, code: i32) {
+fn exit_of_sweep_is(project: &Project, code: i32) -> Ran {
     let options = ["--case", "correct", "--faults", "process-crash", "--limit", "1"];
-    project.aftermath(&[&["sweep", "shop.toml"][..], &options].concat()).exits(code);
+    project.aftermath(&[&["sweep", "shop.toml"][..], &options].concat()).exits(code)
 }
 
 const NOTE: &str = "echo ran >>$HERE/runs.txt";
 
+/// Counts the runs of a task in one sweep, which must say so if the task is repeated.
 fn runs_of_task(script: &str, condition: &str) -> usize {
     let project = shop_with_task(&format!("{NOTE}; {script}"), condition);
-    exit_of_sweep_is(&project, 0);
-    text_of(&project.folder.at("runs.txt")).lines().count()
+    let printed = exit_of_sweep_is(&project, 0).unwrapped();
+    let runs = text_of(&project.folder.at("runs.txt")).lines().count();
+    assert_eq!(printed.contains("is repeated"), runs > 1, "{runs} runs of {script}:\n{printed}");
+    runs
 }
 
 #[test]

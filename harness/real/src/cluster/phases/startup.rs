@@ -6,12 +6,13 @@ use crate::cluster::host::protocol::ScriptResult;
 use crate::cluster::node::Node;
 use crate::cluster::node::setup::{MISSING_FOR, flush, run_once, set_up, wait_until_ready};
 use crate::cluster::run::Run;
-use crate::cluster::sandbox::layout;
+use crate::cluster::sandbox::{layout, snapshot};
 use crate::cluster::threads::{in_parallel, poll_until, sleep_until};
 use crate::error::{Error, Result};
 use aftermath_core::check::Outcome;
 use std::fs::{self, File};
 use std::io::Read;
+use std::path::Path;
 use std::thread;
 use std::time::{Duration, Instant};
 
@@ -28,6 +29,7 @@ const VERSION_MAX: usize = 100;
 
 /// Starts the nodes and the clients.
 pub fn start_cluster(run: &'static Run) -> Result<()> {
+    note_repeated_tasks(run);
     start_nodes(run)?;
     if let Some(script) = &run.spec.version_from {
         let first = run.nodes.iter().find(|node| !node.is_held()).unwrap_or(&run.nodes[0]);
@@ -36,6 +38,23 @@ pub fn start_cluster(run: &'static Run) -> Result<()> {
     start_leader_probes(run);
     wait_for_leader(run)?;
     start_clients(run)
+}
+
+/// Notes the tasks that the snapshot should have replaced and could not, because each run pays for them.
+fn note_repeated_tasks(run: &Run) {
+    if !Path::new(&layout::prepared(snapshot::END_FILE)).exists() {
+        return;
+    }
+    for node in &run.nodes {
+        let is_done = Path::new(&layout::outside(&layout::done(node.name()))).exists();
+        if node.role.is_once && snapshot::keeps(&run.spec, &node.role) && !is_done {
+            run.note(format!(
+                "the task {} is repeated in every run, because a copy of the databases and files \
+                 cannot replace it, as when it talks to a broker",
+                node.name()
+            ));
+        }
+    }
 }
 
 /// Checks that the store is empty, and makes the first write of a workload.
