@@ -38,6 +38,14 @@ const REDIALS: u32 = 1_000;
 const REDIAL_PAUSE_DIVISOR: i64 = 500;
 const REDIAL_PAUSE_MAX_NS: i64 = 100 * MILLISECOND;
 
+/// Rediallers are slowed only during a long fault. The supervisor must learn of it, because a slowed
+/// thread may not reach the limit of its attempts.
+#[derive(Default)]
+pub struct Redialling {
+    pub long_faults: usize,
+    pub slowed_host: Option<usize>,
+}
+
 /// The connections of a thread that were refused in a row.
 #[derive(Clone, Default, Serialize, Deserialize)]
 struct Refusals {

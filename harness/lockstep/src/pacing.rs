@@ -15,14 +15,6 @@ use libc::ECONNREFUSED;
 /// A poller's sleep ends at most this late.
 const OVERSLEEP_NS: i64 = MILLISECOND;
 
-/// Rediallers are slowed only during a long fault. The supervisor must learn of it, because a slowed
-/// thread may not reach the limit of its attempts.
-#[derive(Default)]
-pub struct Redialling {
-    pub long_faults: usize,
-    pub slowed_host: Option<usize>,
-}
-
 impl World {
     /// Follows an attempt at a call, to find those loops.
     pub fn note_pace(&mut self, call: &Call, outcome: &Outcome) {

@@ -6,7 +6,7 @@ use crate::call::Call;
 use crate::changes::Changes;
 use crate::file::{Inode, PassedSocket};
 use crate::notes::Notes;
-use crate::pacing::Redialling;
+use crate::pace::Redialling;
 use crate::procfs;
 use crate::stalls::Stalls;
 use crate::stream::Streams;
