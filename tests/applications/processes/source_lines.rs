@@ -114,6 +114,14 @@ mod wide {
 
     #[test]
     #[ignore = "wide"]
+    fn node_survives_the_hook_if_the_program_freezes_the_built_in_objects() {
+        let project = project("promises.mjs", "exec node -r $HERE/freeze.cjs $HERE/promises.mjs");
+        project.folder.write("freeze.cjs", "[Error, Object, Promise].forEach(Object.freeze);");
+        names_both_calls(&project, "promises.mjs");
+    }
+
+    #[test]
+    #[ignore = "wide"]
     fn a_call_of_node_that_nothing_awaits_has_no_line() {
         let project = project("callbacks.cjs", "exec node $HERE/callbacks.cjs");
         project.aftermath(&SWEEP).exits(1);

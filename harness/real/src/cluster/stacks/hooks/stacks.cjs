@@ -16,9 +16,10 @@ let isAnnounced = false;
 function capture(callee) {
   const limit = Error.stackTraceLimit;
   const holder = {};
-  Error.stackTraceLimit = FRAMES_MAX;
+  // An assignment would throw in a program that has frozen the built-in objects.
+  Reflect.set(Error, "stackTraceLimit", FRAMES_MAX);
   Error.captureStackTrace(holder, callee);
-  Error.stackTraceLimit = limit;
+  Reflect.set(Error, "stackTraceLimit", limit);
   return holder;
 }
 
