@@ -132,7 +132,9 @@ impl Client {
         let probe = Message { path: message.path.clone(), ..Message::default() };
         let status_as = |host| match self.exchange_as(host, node, "HEAD", &probe) {
             Ok(answer) => Ok(answer.status),
-            Err(_) => Err(SendError::NotDelivered(response.describe())),
+            Err(SendError::NotDelivered(_)) => Err(SendError::NotDelivered(response.describe())),
+            // A program that knows no `HEAD` may also close the connection without an answer.
+            Err(_) => Ok(NOT_IMPLEMENTED),
         };
         let probed = status_as(&self.authority)?;
         let may_be_host = probed == NOT_IMPLEMENTED
