@@ -126,8 +126,7 @@ mod wide {
         for (design, exit_code) in [("", 0), ("racy", 1)] {
             let project = shop(design, "");
             project.edit("app.toml", "vars = { ", "vars = { STOCK = 1, ");
-            let sweep = ["sweep", "app.toml", "--faults", "overlap", "--step", "pay"];
-            project.aftermath(&sweep).exits(exit_code);
+            project.aftermath(&["sweep", "app.toml", "--faults", "overlap"]).exits(exit_code);
         }
     }
 
