@@ -22,9 +22,13 @@ mod wide {
             let of_design = records.iter().filter(|record| record.run.case.contains(design));
             let mut of_design: Vec<Record> = of_design.cloned().collect();
             assert!(of_design.len() > 5, "{design}");
-            // A lost request is a fault before its step, so it shows the same bug a step later.
-            if expected.is_some() {
-                of_design.retain(|run| run.faults.iter().all(|fault| fault.kind != "lost-request"));
+            if let Some((_, damage)) = expected.and_then(|it| it.split_once(": ")) {
+                let all = findings(&of_design);
+                assert!(all.iter().all(|finding| finding.ends_with(damage)), "{design}: {all:?}");
+                // A lost request and the restart of a server come before the step that they make
+                // fail, so they show the same bug under the name of another step.
+                let is_early = |kind: &str| ["lost-request", "process-stop"].contains(&kind);
+                of_design.retain(|run| !run.faults.iter().any(|fault| is_early(&fault.kind)));
             }
             let expected = expected.into_iter().map(String::from).collect();
             assert_eq!(findings(&of_design), expected, "{design}");
