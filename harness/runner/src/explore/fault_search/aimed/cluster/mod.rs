@@ -428,7 +428,8 @@ impl Aimer {
         for (shot, weight) in shots::rate(&sighting, away, &self.swarm) {
             let aim = if shot.away.is_some() { Aim::Handover } else { aim };
             let group = shot.target().group;
-            if REPLAY_CYCLE.contains(&aim) {
+            // A replay that cannot be made would use up the turn of its aim.
+            if REPLAY_CYCLE.contains(&aim) && past.can_be_hit_at(&sighting, &self.swarm) {
                 let replay = Replay { run: Arc::clone(past), shot: shot.clone() };
                 self.replays.offer(aim, group.clone(), weight, replay, draw);
             }

@@ -7,7 +7,9 @@
 use super::random::Tempo;
 use super::schedule::Schedule;
 use super::shots::{self, Shot};
+use super::sightings::Sighting;
 use aftermath_core::seed::Draw;
+use aftermath_scenario::config::Swarm;
 use aftermath_systems::protocol::Nanos;
 use std::sync::Arc;
 
@@ -19,6 +21,15 @@ pub struct PastRun {
     pub started_ns: Vec<Option<Nanos>>,
     /// The start of each episode to which a sighting can refer.
     pub episode_starts_ns: Vec<Nanos>,
+}
+
+impl PastRun {
+    /// Whether one of its points lies in the time for faults.
+    pub fn can_be_hit_at(&self, sighting: &Sighting, swarm: &Swarm) -> bool {
+        let start_ns = self.episode_starts_ns.get(sighting.episode);
+        start_ns
+            .is_some_and(|start_ns| shots::window_of_replay(*start_ns, sighting, swarm).is_some())
+    }
 }
 
 /// A kind of fault for one point of an earlier run.

@@ -236,22 +236,29 @@ pub fn at_same_point(
     draw: &mut Draw,
 ) -> Option<Episode> {
     let sighting = &*shot.sighting;
-    let span = tempo.swarm.span();
-    let from_ns = episode_start_ns + sighting.from_ns;
-    let at_ns = episode_start_ns + sighting.at_ns;
-    // A run that charges CPU time does not repeat exactly.
-    let until_ns = (at_ns + slack_ns(tempo.swarm)).min(span.end - 1) / MILLISECOND * MILLISECOND;
-    if from_ns < span.start || until_ns <= at_ns {
-        return None;
-    }
+    let window = window_of_replay(episode_start_ns, sighting, tempo.swarm)?;
     let at = FaultAt::Step {
         step: sighting.step.clone(),
         node: PointNodes(vec![end(&sighting.node)]),
         nth: Some(sighting.nth),
-        during: Some([Time(from_ns), Time(until_ns)]),
+        during: Some(window.map(Time)),
     };
     let faults = faults_at(at, shot, tempo, draw)?;
     Some(Episode { faults, bursts: Vec::new(), aim: Some(shot.target()) })
+}
+
+/// When a replay waits for the point of a sighting. It is `None` outside the time for faults.
+pub fn window_of_replay(
+    episode_start_ns: Nanos,
+    sighting: &Sighting,
+    swarm: &Swarm,
+) -> Option<[Nanos; 2]> {
+    let span = swarm.span();
+    let from_ns = episode_start_ns + sighting.from_ns;
+    let at_ns = episode_start_ns + sighting.at_ns;
+    // A run that charges CPU time does not repeat exactly.
+    let until_ns = (at_ns + slack_ns(swarm)).min(span.end - 1) / MILLISECOND * MILLISECOND;
+    (from_ns >= span.start && until_ns > at_ns).then_some([from_ns, until_ns])
 }
 
 /// A fault at a step, and the faults that follow it at once.

@@ -292,6 +292,25 @@ fn a_second_crash_of_a_node_with_a_torn_write_counts_as_no_second_node() {
 }
 
 #[test]
+fn a_write_before_the_time_for_faults_takes_no_turn_from_one_that_a_replay_can_tear() {
+    let (swarm, spec) = cluster("kinds = ['power-loss']");
+    let mut aimer = Aimer::new(&swarm, &spec);
+    let mut calm = aimer.plan(0).expect("the targets exist");
+    calm.schedule = Schedule::new(&swarm);
+    calm.schedule.episodes.push((swarm.span().start, Episode::default()));
+    for (seed, nth) in (0..).zip([1; 50].into_iter().chain([1_000])) {
+        let mut run = run_with_writes(&[]);
+        let index = run.points.list.iter().position(|point| point.nth == nth);
+        run.points.partial_outcomes.insert(index.expect("it has that write"), vec![Keeps::Torn]);
+        aimer.study(seed, &calm, Sightings::of(&calm.schedule, &spec, &run, (0, None), &|_| false));
+    }
+
+    let mut later = (51..200).map(|seed| aimer.plan(seed).expect("the targets exist").schedule);
+    let first = later.find(|schedule| schedule.replayed_seed.is_some()).expect("one is a replay");
+    assert_eq!(first.replayed_seed, Some(50));
+}
+
+#[test]
 fn a_crash_of_all_nodes_stays_whole_although_one_of_them_was_down() {
     let (swarm, spec) = cluster("kinds = ['process-crash']");
     let crash = search(&swarm, &spec, 1)[0].faults().remove(0);
