@@ -14,6 +14,7 @@ use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use percent_encoding::{AsciiSet, CONTROLS, utf8_percent_encode};
 use std::cell::Cell;
+use std::cmp;
 use std::collections::BTreeMap;
 use std::io::{self, BufRead, BufReader, ErrorKind, Read, Write};
 use std::net::TcpStream;
@@ -25,8 +26,8 @@ const NOT_IN_PATH: &AsciiSet = &CONTROLS.add(b' ');
 /// The headers that say where a request ends, and that a scenario therefore cannot replace.
 const FRAMING_HEADERS: &[&str] = &["connection", "content-length", "transfer-encoding"];
 
-/// The statuses with which frameworks refuse a `Host`.
-const WRONG_HOST: [u16; 4] = [400, 403, 404, 421];
+/// The statuses with which frameworks refuse a `Host`, starting with those that most often mean that.
+const WRONG_HOST: [u16; 4] = [421, 400, 403, 404];
 
 /// The status of a server that knows no `HEAD`.
 const NOT_IMPLEMENTED: u16 = 501;
@@ -128,24 +129,52 @@ impl Client {
         if !WRONG_HOST.contains(&response.status) {
             return Ok(response);
         }
-        // Where possible, requests without an effect find out whether the host was the reason.
-        let probe = Message { path: message.path.clone(), ..Message::default() };
-        let status_as = |host| match self.exchange_as(host, node, "HEAD", &probe) {
-            Ok(answer) => Ok(answer.status),
-            Err(SendError::NotDelivered(_)) => Err(SendError::NotDelivered(response.describe())),
-            // A program that knows no `HEAD` may also close the connection without an answer.
-            Err(_) => Ok(NOT_IMPLEMENTED),
-        };
-        let probed = status_as(&self.authority)?;
+        // The request has arrived, and may have left a trace, even if those that follow it do not.
+        self.check_host(&of_node, node, method, message, response).map_err(|error| match error {
+            SendError::NotDelivered(text) => SendError::Unknown(text),
+            other => other,
+        })
+    }
+
+    /// Finds out whether the host was the reason for a refusal, and if so repeats the request as
+    /// `of_node`. Where possible, it asks with requests that have no effect.
+    fn check_host(
+        &self,
+        of_node: &str,
+        node: &str,
+        method: &str,
+        message: &Message,
+        refusal: Response,
+    ) -> Result<Response, SendError> {
+        let probed = self.probe(&self.authority, node, &message.path)?;
         let may_be_host = probed == NOT_IMPLEMENTED
-            || probed == response.status && status_as(&of_node)? != response.status;
+            || probed == refusal.status && self.probe(of_node, node, &message.path)? != probed;
         if !may_be_host {
             self.takes_authority.set(Some(true));
-            return Ok(response);
+            return Ok(refusal);
         }
-        let second = self.exchange_as(&of_node, node, method, message)?;
-        self.takes_authority.set(Some(second.status == response.status));
-        Ok(second)
+        let second = self.exchange_as(of_node, node, method, message)?;
+        if second.status == refusal.status || !WRONG_HOST.contains(&second.status) {
+            self.takes_authority.set(Some(second.status == refusal.status));
+            return Ok(second);
+        }
+        // One refusal is for the host and the other for the request, so a later request must decide.
+        let rank = |response: &Response| WRONG_HOST.iter().position(|&it| it == response.status);
+        Ok(cmp::max_by_key(refusal, second, rank))
+    }
+
+    /// The status of a `HEAD`. A program that knows no such request may close the connection without
+    /// an answer, but then does so each time, unlike a fault.
+    fn probe(&self, host: &str, node: &str, path: &str) -> Result<u16, SendError> {
+        let probe = Message { path: path.to_string(), ..Message::default() };
+        for _ in 0..2 {
+            match self.exchange_as(host, node, "HEAD", &probe) {
+                Ok(answer) => return Ok(answer.status),
+                Err(error @ SendError::NotDelivered(_)) => return Err(error),
+                Err(_) => {}
+            }
+        }
+        Ok(NOT_IMPLEMENTED)
     }
 
     fn exchange_as(

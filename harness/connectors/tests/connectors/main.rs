@@ -7,6 +7,7 @@ mod commands;
 mod files;
 mod flows;
 mod http;
+mod http_hosts;
 mod logins;
 mod old_redis;
 mod packed;

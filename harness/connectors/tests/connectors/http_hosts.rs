@@ -1,0 +1,73 @@
+//! Which `Host` a request has, after a program has refused one.
+
+use crate::http::{HOST, post};
+use crate::support::{Folder, message};
+use aftermath_connectors::SendError::{self, Rejected, Unknown};
+use std::io::{Read, Write};
+use std::net::{Shutdown, TcpListener};
+use std::thread;
+
+/// In place of a status, the program closes the connection.
+const NO_ANSWER: u16 = 0;
+
+/// Sends messages to a program that gives these statuses in turn, and then stops listening. Returns
+/// their outcomes, and the method and host of each request.
+fn send(messages: usize, statuses: &'static [u16]) -> (Vec<Result<(), SendError>>, String) {
+    let listener = TcpListener::bind((HOST, 0)).unwrap();
+    let destination = post(listener.local_addr().unwrap().port());
+    let server = thread::spawn(move || {
+        let mut listener = Some(listener);
+        let mut requests = Vec::new();
+        for (index, &status) in statuses.iter().enumerate() {
+            let (mut stream, _) = listener.as_ref().unwrap().accept().unwrap();
+            listener.take_if(|_| index + 1 == statuses.len());
+            if status != NO_ANSWER {
+                write!(stream, "HTTP/1.1 {status} X\r\n\r\n").unwrap();
+            }
+            stream.shutdown(Shutdown::Write).unwrap();
+            let mut request = String::new();
+            stream.read_to_string(&mut request).unwrap();
+            let host = if request.contains("Host: api\r\n") { "url" } else { "node" };
+            requests.push(format!("{} {host}", request.split(' ').next().unwrap()));
+        }
+        requests.join(", ")
+    });
+    let mut connector = Folder::new().input(&[HOST], &destination);
+    let outcomes = (0..messages).map(|_| connector.send(&destination, &message(""))).collect();
+    (outcomes, server.join().unwrap())
+}
+
+fn rejected(status: u16) -> Result<(), SendError> {
+    Err(Rejected(format!("HTTP status {status}")))
+}
+
+#[test]
+fn a_request_that_is_refused_for_both_hosts_decides_nothing() {
+    // This program takes only the host of the URL, and knows no such first order.
+    let (outcomes, requests) = send(2, &[404, 404, 400, 400, 200]);
+    assert_eq!(outcomes, [rejected(404), Ok(())]);
+    assert_eq!(requests, "POST url, HEAD url, HEAD node, POST node, POST url");
+
+    // This one takes only the name of its node, and knows no `HEAD`.
+    let (outcomes, requests) = send(3, &[400, 501, 404, 400, 501, 200, 200]);
+    assert_eq!(outcomes, [rejected(404), Ok(()), Ok(())]);
+    assert_eq!(requests, "POST url, HEAD url, POST node, POST url, HEAD url, POST node, POST node");
+}
+
+#[test]
+fn only_a_program_that_never_answers_a_probe_gets_a_refused_request_again() {
+    let (outcomes, requests) = send(2, &[403, NO_ANSWER, 405, 200]);
+    assert_eq!(outcomes, [rejected(403), Ok(())]);
+    assert_eq!(requests, "POST url, HEAD url, HEAD url, POST url");
+
+    let (outcomes, requests) = send(1, &[400, NO_ANSWER, NO_ANSWER, 200]);
+    assert_eq!(outcomes, [Ok(())]);
+    assert_eq!(requests, "POST url, HEAD url, HEAD url, POST node");
+}
+
+#[test]
+fn a_crash_during_a_probe_leaves_the_outcome_of_the_request_unknown() {
+    let (outcomes, requests) = send(1, &[403, NO_ANSWER]);
+    assert!(matches!(outcomes[..], [Err(Unknown(_))]), "{outcomes:?}");
+    assert_eq!(requests, "POST url, HEAD url");
+}
