@@ -1,7 +1,7 @@
 //! Inputs with a login and several requests, in the designs of `programs/carts.py`, and an input that
 //! appends to a file.
 
-use super::project::Project;
+use super::project::{Project, findings};
 use crate::support::text_of;
 use aftermath_record::record::{Record, Status};
 use std::path::Path;
@@ -127,6 +127,9 @@ mod wide {
             let project = shop(design, "");
             project.edit("app.toml", "vars = { ", "vars = { STOCK = 1, ");
             project.aftermath(&["sweep", "app.toml", "--faults", "overlap"]).exits(exit_code);
+            let found = findings(&project.records());
+            let is_sold_twice = found.iter().any(|finding| finding.ends_with(" charges"));
+            assert_eq!(is_sold_twice, design == "racy", "{found:?}");
         }
     }
 

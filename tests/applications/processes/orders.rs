@@ -27,8 +27,10 @@ mod wide {
                 assert!(all.iter().all(|finding| finding.ends_with(damage)), "{design}: {all:?}");
                 // A lost request and the restart of a server come before the step that they make
                 // fail, so they show the same bug under the name of another step.
-                let is_early = |kind: &str| ["lost-request", "process-stop"].contains(&kind);
-                of_design.retain(|run| !run.faults.iter().any(|fault| is_early(&fault.kind)));
+                let is_early = |kind: &str, node: &str| {
+                    kind == "lost-request" || kind == "process-stop" && node != "worker1"
+                };
+                of_design.retain(|run| !run.faults.iter().any(|it| is_early(&it.kind, &it.node)));
             }
             let expected = expected.into_iter().map(String::from).collect();
             assert_eq!(findings(&of_design), expected, "{design}");
