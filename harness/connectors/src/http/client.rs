@@ -154,8 +154,21 @@ impl Client {
             return Ok(refusal);
         }
         let second = self.exchange_as(of_node, node, method, message)?;
-        if second.status == refusal.status || !WRONG_HOST.contains(&second.status) {
-            self.takes_authority.set(Some(second.status == refusal.status));
+        if second.redirects_to(&self.authority) {
+            self.takes_authority.set(Some(true));
+            return Ok(refusal);
+        }
+        if second.status == refusal.status {
+            // Without `HEAD` this is a guess. If it is wrong, the input is never accepted, which keeps
+            // its runs from holding. Leaving it open would send each refused request twice.
+            self.takes_authority.set(Some(probed == NOT_IMPLEMENTED));
+            return Ok(second);
+        }
+        if !WRONG_HOST.contains(&second.status) {
+            // A failure that a fault can cause says nothing about the host.
+            if !matches!(second.outcome(), Err(SendError::Unknown(_))) {
+                self.takes_authority.set(Some(false));
+            }
             return Ok(second);
         }
         // One refusal is for the host and the other for the request, so a later request must decide.
@@ -259,6 +272,12 @@ impl Response {
             400..500 => Err(SendError::Rejected(self.describe())),
             _ => Err(SendError::Unknown(self.describe())),
         }
+    }
+
+    fn redirects_to(&self, authority: &str) -> bool {
+        let after_scheme = self.headers.get("location").and_then(|url| url.split_once("://"));
+        (300..400).contains(&self.status)
+            && after_scheme.is_some_and(|(_, rest)| rest.split('/').next() == Some(authority))
     }
 
     /// The status and the start of the body, on one line.

@@ -22,7 +22,7 @@ fn send(messages: usize, statuses: &'static [u16]) -> (Vec<Result<(), SendError>
             let (mut stream, _) = listener.as_ref().unwrap().accept().unwrap();
             listener.take_if(|_| index + 1 == statuses.len());
             if status != NO_ANSWER {
-                write!(stream, "HTTP/1.1 {status} X\r\n\r\n").unwrap();
+                write!(stream, "HTTP/1.1 {status} X\r\nLocation: http://api/\r\n\r\n").unwrap();
             }
             stream.shutdown(Shutdown::Write).unwrap();
             let mut request = String::new();
@@ -52,6 +52,27 @@ fn a_request_that_is_refused_for_both_hosts_decides_nothing() {
     let (outcomes, requests) = send(3, &[400, 501, 404, 400, 501, 200, 200]);
     assert_eq!(outcomes, [rejected(404), Ok(()), Ok(())]);
     assert_eq!(requests, "POST url, HEAD url, POST node, POST url, HEAD url, POST node, POST node");
+}
+
+#[test]
+fn equal_refusals_leave_the_choice_of_the_host_to_the_probes() {
+    let (outcomes, requests) = send(2, &[400, 400, 405, 400, 200]);
+    assert_eq!(outcomes, [rejected(400), Ok(())]);
+    assert_eq!(requests, "POST url, HEAD url, HEAD node, POST node, POST node");
+}
+
+#[test]
+fn a_redirect_to_the_host_of_the_url_acknowledges_nothing() {
+    let (outcomes, requests) = send(2, &[404, 404, 301, 301, 200]);
+    assert_eq!(outcomes, [rejected(404), Ok(())]);
+    assert_eq!(requests, "POST url, HEAD url, HEAD node, POST node, POST url");
+}
+
+#[test]
+fn a_failure_of_the_server_does_not_choose_the_host() {
+    let (outcomes, requests) = send(2, &[404, 404, 503, 503, 200]);
+    assert!(matches!(outcomes[..], [Err(Unknown(_)), Ok(())]), "{outcomes:?}");
+    assert_eq!(requests, "POST url, HEAD url, HEAD node, POST node, POST url");
 }
 
 #[test]
