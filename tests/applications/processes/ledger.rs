@@ -170,6 +170,12 @@ mod wide {
         let output = "[outputs.orders]\nsqlite = 'app.db'\nsql = 'select * from orders'";
         let options = ["--faults", "process-crash", "--step", "rename"];
         assert_only_the_bug_breaks(&ledger("limit", output), &options, "accepts it, although");
+
+        let with_new_form = ledger("limit", output);
+        let acceptance = "return {\"refused\": True}\n    else:\n        return {\"done\": True}";
+        with_new_form.edit("ledger.py", "return {\"refused\": True}", acceptance);
+        let reasons = sweep(&with_new_form, "buggy", &options, 3);
+        assert!(reasons.contains("refuses it, but that reply has a form of its own"), "{reasons}");
     }
 
     #[test]

@@ -3,7 +3,8 @@
 //!
 //! The *form* of a reply is the set of the outermost fields of its body. One that only lacks some of the
 //! usual fields still acknowledges its input, and so does one that only adds to them. So does any reply
-//! to the last input: the faults have healed by then, and its rows are owed.
+//! to the last input: the faults have healed by then, and its rows are owed. An input that is always
+//! refused without faults has no usual form, so its status alone decides.
 
 use crate::expect::expectation::ExpectedOutputs;
 use crate::plan::ReferenceVariation;
@@ -14,6 +15,9 @@ use aftermath_core::application::{Application, Row};
 use aftermath_core::workload::Recorded;
 use std::collections::BTreeSet;
 
+/// Why such a reply may be right, although it differs from that of a run without faults.
+pub const DOUBT: &str = "that reply has a form of its own, and may report a failure";
+
 /// The messages whose replies in a run all have such a form.
 pub fn with_unknown_form(
     application: &Application,
@@ -21,6 +25,8 @@ pub fn with_unknown_form(
     expectation: &ExpectedOutputs,
     references: ReferenceRuns,
 ) -> Vec<usize> {
+    let replied = expectation.plain.application.replies.keys();
+    let with_usual_form = BTreeSet::from_iter(replied.map(|it| application.messages[*it].input));
     let mut known = BTreeSet::new();
     let mut unknown_after = |reference: &Recorded| {
         for (message, replies) in &reference.application.replies {
@@ -35,6 +41,7 @@ pub fn with_unknown_form(
             let usual = expectation.plain.application.replies.get(message).map(|it| &it[0]);
             let is_success = |reply: &Row| usual.is_some_and(|usual| has_all_of(reply, usual));
             **message < application.load().len()
+                && with_usual_form.contains(&input)
                 && !replies.iter().any(is_success)
                 && !ignored.iter().any(|field| field == "*")
                 && replies.iter().all(|it| form(it).any(is_new))

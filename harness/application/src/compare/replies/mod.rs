@@ -166,16 +166,18 @@ impl ReplyCheck<'_> {
     /// The first request that was accepted, although the run `right` refuses it, and no run without faults
     /// accepts a copy. Those of an overlap are checked for each of its orders.
     fn wrongly_accepted(&self, right: &Recorded) -> Result<Option<WrongReply>, String> {
-        let RunComparison { application, run, with_unknown_form, .. } = self.comparison;
+        let RunComparison { application, run, expectation, with_unknown_form, .. } =
+            self.comparison;
         if !self.is_leading() || !run.application.overlaps.is_empty() {
             return Ok(None);
         }
         for &message in run.application.replies.keys() {
             let ignored = &application.inputs[application.messages[message].input].ignored_in_reply;
-            if !right.application.sent[message].is_rejected
-                || with_unknown_form.contains(&message)
-                || ignored.iter().any(|field| field == "*")
-            {
+            // The run `right` may lack a message whose reply has an unknown form.
+            let has_unknown_form = with_unknown_form.contains(&message);
+            let is_refused = right.application.sent[message].is_rejected
+                || (has_unknown_form && expectation.plain.application.sent[message].is_rejected);
+            if !is_refused || ignored.iter().any(|field| field == "*") {
                 continue;
             }
             if run.application.sent[message].attempts() > 1 {
@@ -189,7 +191,11 @@ impl ReplyCheck<'_> {
                 column: None,
                 text: "accepts it, although a run without faults refuses it".to_string(),
                 output: None,
-                doubt: self.doubt_about_any_value(),
+                doubt: if has_unknown_form {
+                    Some(forms::DOUBT)
+                } else {
+                    self.doubt_about_any_value()
+                },
             }));
         }
         Ok(None)

@@ -82,7 +82,7 @@ impl MessageReplies<'_> {
             format!("has {column} = {} instead of {}", quoted(&own), quoted(&usual))
         };
         let doubt = if self.check.comparison.with_unknown_form.contains(&self.message) {
-            Some("that reply has a form of its own, and may report a failure")
+            Some(super::forms::DOUBT)
         } else if is_constant {
             Some("no input changes that field, so it may only describe the process or the attempt")
         } else {
