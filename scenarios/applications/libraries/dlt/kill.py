@@ -88,6 +88,7 @@ def main() -> None:
     os.environ.update(tomllib.loads(Path(__file__).with_name("dlt.toml").read_text())["vars"])
     work = load.run if options.one_run else load.catch_up
     with tempfile.TemporaryDirectory() as folder, chdir(folder):
+        os.environ["DLT_DATA_DIR"] = str(Path(folder, "settings"))
         experiment(options.operations, work, options.abort)
 
 
