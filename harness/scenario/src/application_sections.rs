@@ -179,6 +179,9 @@ pub struct InputTable {
     /// The fields of its replies that are not compared, or ["*"] for all.
     #[schemars(extend("uniqueItems" = true))]
     pub ignore_reply: Vec<String>,
+    /// Whether the application may refuse all these messages without faults, as it should if they lack
+    /// a permission. Otherwise that makes runs inconclusive. In a flow, it is about the last request.
+    pub may_be_refused: bool,
 }
 
 /// A method and a URL, or a table that has them.

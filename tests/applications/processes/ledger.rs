@@ -180,6 +180,38 @@ mod wide {
 
     #[test]
     #[ignore = "wide"]
+    fn an_input_that_is_always_refused_holds_only_if_that_is_intended() {
+        let options = ["--faults", "process-crash", "--step", "rename"];
+        let with_input = |lines: &str| {
+            let input = "[inputs.excess]\nhttp = 'POST http://api:8000/orders'\ncount = 1";
+            let output = "[outputs.orders]\nsqlite = 'app.db'\nsql = 'select * from orders'";
+            let project = ledger("limit", &format!("{input}\n{lines}\n{output}"));
+            project.edit("app.toml", "count = 3", "count = 3\nbody = { id = '{id}', n = 1 }");
+            project
+        };
+        let refused = "body = { id = '{id}', n = 2 }";
+
+        let reasons = sweep(&with_input(refused), "correct", &options, 3);
+        assert!(reasons.contains("excess-1 is rejected"), "{reasons}");
+        assert!(reasons.contains("`may_be_refused = true` in [inputs.excess]"), "{reasons}");
+
+        for login in ["", "login = ['POST http://api:8000/login']"] {
+            let intended = with_input(&format!("{refused}\nmay_be_refused = true\n{login}"));
+            assert_only_the_bug_breaks(&intended, &options, "accepts it, although");
+        }
+    }
+
+    #[test]
+    #[ignore = "wide"]
+    fn an_input_that_always_gets_an_error_of_graphql_never_holds() {
+        let options = ["--faults", "process-crash", "--step", "answer"];
+        let input = "[inputs.other]\nhttp = 'POST http://api:8000/misspelt'\ncount = 1";
+        let reasons = sweep(&ledger("graphql", input), "correct", &options, 3);
+        assert!(reasons.contains("other-1 is rejected"), "{reasons}");
+    }
+
+    #[test]
+    #[ignore = "wide"]
     fn errors_of_graphql_acknowledge_nothing() {
         let options = ["--faults", "process-crash", "--step", "answer"];
         assert_only_the_bug_breaks(&ledger("graphql", ""), &options, "1 row of orders was lost");

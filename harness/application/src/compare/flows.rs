@@ -11,26 +11,6 @@
 //! | fails in the same way without faults, in the order that explains the run | may hold |
 
 use super::comparison::RunComparison;
-use aftermath_core::application::Application;
-use aftermath_core::workload::Recorded;
-
-/// Why no run can hold, if a request fails in every flow of the `plain` run. The other requests would
-/// fill the outputs, and the code behind this one would never be tested.
-pub fn never_accepted(application: &Application, plain: &Recorded) -> Option<String> {
-    let all = || application.messages.iter().zip(&plain.application.sent);
-    let is_ever_accepted = |input: usize| {
-        all().any(|(message, sent)| message.input == input && sent.acknowledged_ns.is_some())
-    };
-    let (message, sent) = all().find(|(message, sent)| {
-        message.flow.is_some() && sent.is_rejected && !is_ever_accepted(message.input)
-    })?;
-    Some(format!(
-        "even without a fault, {} is rejected, and so is that request of every other flow ({}); \
-         correct it or remove it",
-        message.id,
-        sent.error.as_deref().unwrap_or_default()
-    ))
-}
 
 /// Why the run cannot hold, if it is explained by a reference run with these copies.
 pub fn unfinished(comparison: &RunComparison, copies: &[u32]) -> Option<String> {

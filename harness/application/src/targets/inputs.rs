@@ -186,6 +186,7 @@ mod tests {
             destination: Destination::Sql,
             resends: true,
             ignored_in_reply: Vec::new(),
+            may_be_refused: false,
         };
         let message = |(due_ns, (input, body)): (Nanos, &(usize, &str))| Message {
             input: *input,

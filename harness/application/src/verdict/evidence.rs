@@ -1,6 +1,6 @@
 //! Collects the evidence that a run of an application needs in order to be held.
 
-use crate::compare::flows::never_accepted;
+use super::untested::never_accepted;
 use crate::compare::given_up;
 use crate::expect::expectation::ExpectedOutputs;
 use crate::expect::places::dropping_line;

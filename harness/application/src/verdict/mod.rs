@@ -11,6 +11,7 @@
 //! | In which order did two inputs that overlapped take effect? | `overlaps` |
 //! | What did one output show, and does its guarantee allow that? | `output` |
 //! | Was an input accepted, did the work end, and did the application serve again? | `evidence` |
+//! | Does each input work without faults? | `untested` |
 //! | Would the outputs show the loss of each input? | `blind_spots` |
 //! | Do the jobs of an application without inputs keep their schedules? | `scheduler` |
 
@@ -20,6 +21,7 @@ mod output;
 mod overlaps;
 mod procedure;
 mod scheduler;
+mod untested;
 
 use crate::compare::comparison::RunComparison;
 use crate::compare::given_up;

@@ -49,6 +49,7 @@ impl Folder {
             destination: destination.clone(),
             resends: true,
             ignored_in_reply: Vec::new(),
+            may_be_refused: false,
         };
         for_input(&input, None, &self.context())
     }

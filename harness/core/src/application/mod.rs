@@ -139,6 +139,8 @@ pub struct Input {
     pub resends: bool,
     /// The fields of its replies that are not compared. `*` stands for all.
     pub ignored_in_reply: Vec<String>,
+    /// Whether a run can hold although all its messages are refused without faults.
+    pub may_be_refused: bool,
 }
 
 /// Where the messages of an input go.

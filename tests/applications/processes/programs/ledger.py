@@ -181,6 +181,8 @@ class Api(BaseHTTPRequestHandler):
         body = self.rfile.read(int(self.headers["Content-Length"]))
         if self.path == "/login":
             return self.answer(200, {"token": "made-up-token"})
+        if self.path == "/misspelt":
+            return self.answer(200, {"errors": [{"message": "no such mutation"}]})
         request = json.loads(body)
         db = connect()
         reply = globals()[os.environ["DESIGN"]](db, request["id"], request["n"])

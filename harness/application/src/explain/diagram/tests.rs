@@ -31,6 +31,7 @@ fn application() -> Application {
             destination,
             resends: true,
             ignored_in_reply: Vec::new(),
+            may_be_refused: false,
         }],
         messages: vec![message(1), message(2)],
         logins: Vec::new(),

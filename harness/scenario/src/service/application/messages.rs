@@ -52,6 +52,7 @@ impl Target {
             destination: destination.clone(),
             resends,
             ignored_in_reply: Vec::new(),
+            may_be_refused: false,
         }
     }
 }
