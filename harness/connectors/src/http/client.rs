@@ -147,6 +147,10 @@ impl Client {
         refusal: Response,
     ) -> Result<Response, SendError> {
         let probed = self.probe(&self.authority, node, &message.path)?;
+        if probed == NOT_IMPLEMENTED && !refusal.blames_host() {
+            // A refusal for another reason may leave a row, which a repeat would double.
+            return Ok(refusal);
+        }
         let may_be_host = probed == NOT_IMPLEMENTED
             || probed == refusal.status && self.probe(of_node, node, &message.path)? != probed;
         if !may_be_host {
@@ -274,10 +278,18 @@ impl Response {
         }
     }
 
+    fn blames_host(&self) -> bool {
+        self.status == WRONG_HOST[0]
+            || String::from_utf8_lossy(&self.body).to_lowercase().contains("host")
+    }
+
+    /// Whether it is a redirect to the host of an authority, with any scheme and port.
     fn redirects_to(&self, authority: &str) -> bool {
-        let after_scheme = self.headers.get("location").and_then(|url| url.split_once("://"));
-        (300..400).contains(&self.status)
-            && after_scheme.is_some_and(|(_, rest)| rest.split('/').next() == Some(authority))
+        let host_in = |text: &str| text.split([':', '/', '?']).next().map(str::to_lowercase);
+        let address = self.headers.get("location").and_then(|url| {
+            ["http://", "https://", "//"].into_iter().find_map(|start| url.strip_prefix(start))
+        });
+        (300..400).contains(&self.status) && address.and_then(host_in) == host_in(authority)
     }
 
     /// The status and the start of the body, on one line.
