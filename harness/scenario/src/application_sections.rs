@@ -180,7 +180,8 @@ pub struct InputTable {
     #[schemars(extend("uniqueItems" = true))]
     pub ignore_reply: Vec<String>,
     /// Whether the application may refuse all these messages without faults, as it should if they lack
-    /// a permission. Otherwise that makes runs inconclusive. In a flow, it is about the last request.
+    /// a permission. Otherwise that makes runs inconclusive. Another input must be accepted, and come
+    /// last. In a flow, it is about the last request, and those that get `errors` beside some `data`.
     pub may_be_refused: bool,
 }
 

@@ -180,6 +180,26 @@ mod wide {
 
     #[test]
     #[ignore = "wide"]
+    fn a_last_input_that_is_always_refused_shows_no_recovery() {
+        let input = "[inputs.other]\nhttp = 'POST http://api:8000/misspelt'\ncount = 1
+            may_be_refused = true\nstart = '10s'";
+        let reasons = sweep(&ledger("lease", input), "correct", &AFTER_COMMITS, 3);
+        assert!(reasons.contains("the last input, other-1, may be refused"), "{reasons}");
+    }
+
+    #[test]
+    #[ignore = "wide"]
+    fn errors_within_a_flow_can_be_intended_only_beside_some_data() {
+        for (path, exit_code) in [("partial", 0), ("misspelt", 3)] {
+            let project = ledger("lease", "may_be_refused = true");
+            let flow = format!("flow = ['POST http://api:8000/{path}', 'POST /orders']");
+            project.edit("app.toml", "http = \"POST http://api:8000/orders\"", &flow);
+            sweep(&project, "correct", &AFTER_COMMITS, exit_code);
+        }
+    }
+
+    #[test]
+    #[ignore = "wide"]
     fn an_input_that_is_always_refused_holds_only_if_that_is_intended() {
         let options = ["--faults", "process-crash", "--step", "rename"];
         let with_input = |lines: &str| {

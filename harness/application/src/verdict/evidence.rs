@@ -1,11 +1,11 @@
 //! Collects the evidence that a run of an application needs in order to be held.
 
-use super::untested::never_accepted;
+use super::untested::{changes_after, never_accepted};
 use crate::compare::given_up;
 use crate::expect::expectation::ExpectedOutputs;
 use crate::expect::places::dropping_line;
 use crate::rows::wording;
-use aftermath_core::application::{Output, OutputLog, RefusedKey};
+use aftermath_core::application::{Output, RefusedKey};
 use aftermath_core::cluster::ClusterSpec;
 use aftermath_core::points::{Action, FileChange, Point};
 use aftermath_core::workload::{LongOutage, Recorded};
@@ -252,9 +252,4 @@ fn after_healing(spec: &ClusterSpec, run: &Recorded, plain: &Recorded) -> AfterH
         return AfterHealing::NotSeen(why.to_string());
     }
     AfterHealing::Served
-}
-
-fn changes_after(run: &Recorded, at_ns: Nanos) -> bool {
-    let has_changed = |log: &OutputLog| log.changes.last().is_some_and(|last| last.at_ns > at_ns);
-    run.application.outputs.iter().any(has_changed)
 }

@@ -66,6 +66,11 @@ pub fn graphql_error(reply: &Row) -> Option<String> {
     Some(unquoted(errors.first()?.get("message")?))
 }
 
+/// Whether a reply of GraphQL has some `data`, which makes its `errors` a partial success.
+pub fn has_graphql_data(reply: &Row) -> bool {
+    reply.keys().any(|column| column.starts_with("data.") && !column.ends_with(".__typename"))
+}
+
 /// Whether the name of a field beside a list says that it is the number of all rows.
 pub fn is_count(column: &str) -> bool {
     let name = column.rsplit('.').next().unwrap_or_default();

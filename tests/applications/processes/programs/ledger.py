@@ -183,6 +183,8 @@ class Api(BaseHTTPRequestHandler):
             return self.answer(200, {"token": "made-up-token"})
         if self.path == "/misspelt":
             return self.answer(200, {"errors": [{"message": "no such mutation"}]})
+        if self.path == "/partial":
+            return self.answer(200, {"data": {"cart": 7}, "errors": [{"message": "no suggestions"}]})
         request = json.loads(body)
         db = connect()
         reply = globals()[os.environ["DESIGN"]](db, request["id"], request["n"])
