@@ -180,6 +180,37 @@ mod wide {
 
     #[test]
     #[ignore = "wide"]
+    fn a_request_that_overlaps_its_copy_must_be_refused_as_it_is_without_faults() {
+        let output = "[outputs.orders]\nsqlite = 'app.db'\nsql = 'select * from orders'";
+        let options = ["--faults", "overlap"];
+        let project = ledger("limit", output);
+        project.edit("ledger.py", "os.remove(\"mark\")", "Path(\"mark\").unlink(missing_ok=True)");
+        project.edit("ledger.py", "save(\"mark\", ref)", "Path(\"mark\").write_text(ref)");
+        assert_only_the_bug_breaks(&project, &options, "accepts it, although");
+
+        project.edit("ledger.py", "else 200, reply", "else 202, reply");
+        let reasons = sweep(&project, "buggy", &options, 3);
+        assert!(reasons.contains("the other copy is in progress"), "{reasons}");
+    }
+
+    #[test]
+    #[ignore = "wide"]
+    fn a_request_that_gets_errors_of_graphql_without_faults_must_not_be_accepted() {
+        let output = "[outputs.orders]\nsqlite = 'app.db'\nsql = 'select * from orders'";
+        let options = ["--faults", "process-crash", "--step", "rename"];
+        let input = "[inputs.excess]\nhttp = 'POST http://api:8000/orders'\ncount = 1
+            body = { id = '{id}', n = 2 }\nmay_be_refused = true";
+        let project = ledger("limit", &format!("{input}\n{output}"));
+        project.edit("app.toml", "count = 3", "count = 3\nbody = { id = '{id}', n = 1 }");
+        let errors = r#"return {"data": None, "errors": [{"message": "forbidden"}]}"#;
+        project.edit("ledger.py", "return {\"refused\": True}", errors);
+        let reasons = sweep(&project, "buggy", &options, 3);
+        assert!(reasons.contains("accepts it, although"), "{reasons}");
+        sweep(&project, "correct", &options, 0);
+    }
+
+    #[test]
+    #[ignore = "wide"]
     fn a_last_input_that_is_always_refused_shows_no_recovery() {
         let input = "[inputs.other]\nhttp = 'POST http://api:8000/misspelt'\ncount = 1
             may_be_refused = true\nstart = '10s'";

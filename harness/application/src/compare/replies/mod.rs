@@ -22,6 +22,7 @@ use crate::plan::ReferenceVariation;
 use crate::rows::differences::MisplacedRow;
 use crate::rows::state::OutputState;
 use aftermath_core::application::Row;
+use aftermath_core::application::cells::{STATUS, graphql_error, has_graphql_data};
 use aftermath_core::workload::Recorded;
 use shape::{ReplyShape, replies_to};
 use std::sync::Arc;
@@ -164,28 +165,38 @@ impl ReplyCheck<'_> {
     }
 
     /// The first request that was accepted, although the run `right` refuses it, and no run without faults
-    /// accepts a copy. Those of an overlap are checked for each of its orders.
+    /// accepts a copy. Two inputs that overlap are checked for each of their orders instead.
     fn wrongly_accepted(&self, right: &Recorded) -> Result<Option<WrongReply>, String> {
         let RunComparison { application, run, expectation, with_unknown_form, .. } =
             self.comparison;
-        if !self.is_leading() || !run.application.overlaps.is_empty() {
+        let has_rivals = run.application.overlaps.iter().any(|pair| pair.held != pair.rival);
+        if !self.is_leading() || has_rivals {
             return Ok(None);
         }
-        for &message in run.application.replies.keys() {
+        for &message in run.application.replies.keys().filter(|it| accepts(run, **it)) {
             let ignored = &application.inputs[application.messages[message].input].ignored_in_reply;
             // The run `right` may lack a message whose reply has an unknown form.
             let has_unknown_form = with_unknown_form.contains(&message);
-            let is_refused = right.application.sent[message].is_rejected
-                || (has_unknown_form && expectation.plain.application.sent[message].is_rejected);
-            if !is_refused || ignored.iter().any(|field| field == "*") {
+            let ignores = |name: &str| ignored.iter().any(|field| field == name);
+            let refuses = |reference: &Recorded| {
+                let replies = reference.application.replies.get(&message);
+                let has_errors = replies
+                    .is_some_and(|it| graphql_error(&it[0]).is_some() && !has_graphql_data(&it[0]));
+                reference.application.sent[message].is_rejected
+                    || (has_errors && !ignores("errors"))
+            };
+            let is_refused = refuses(right) || (has_unknown_form && refuses(&expectation.plain));
+            if !is_refused || ignores("*") {
                 continue;
             }
-            if run.application.sent[message].attempts() > 1 {
-                let repeating = self.comparison.with_copies(&self.copies.most())?;
-                if repeating.application.replies.contains_key(&message) {
-                    continue;
-                }
+            if run.application.sent[message].attempts() > 1
+                && accepts(&*self.comparison.with_copies(&self.copies.most())?, message)
+            {
+                continue;
             }
+            let is_pending = |reply: &Row| reply.get(STATUS).is_some_and(|status| status == "202");
+            let may_wait_for_copy = run.application.overlaps.iter().any(|it| it.held == message)
+                && run.application.replies[&message].iter().all(is_pending);
             return Ok(Some(WrongReply {
                 message,
                 column: None,
@@ -193,6 +204,8 @@ impl ReplyCheck<'_> {
                 output: None,
                 doubt: if has_unknown_form {
                     Some(forms::DOUBT)
+                } else if may_wait_for_copy {
+                    Some("its status 202 may only say that the other copy is in progress")
                 } else {
                     self.doubt_about_any_value()
                 },
@@ -223,6 +236,12 @@ impl ReplyCheck<'_> {
         let mut sent = self.comparison.run.application.sent.iter();
         sent.any(|sent| sent.redelivered > 0).then_some("a redelivery may have come in between")
     }
+}
+
+/// Whether a run has acknowledged a copy of a message without the `errors` of GraphQL.
+fn accepts(run: &Recorded, message: usize) -> bool {
+    let mut replies = run.application.replies.get(&message).into_iter().flatten();
+    replies.any(|reply| graphql_error(reply).is_none())
 }
 
 impl MessageReplies<'_> {
