@@ -220,6 +220,25 @@ mod wide {
 
     #[test]
     #[ignore = "wide"]
+    fn an_input_that_is_only_redirected_holds_only_if_that_is_intended() {
+        let input = "[inputs.other]\nhttp = 'POST http://api:8000/private'\ncount = 1";
+        let project = ledger("lease", input);
+        let reasons = sweep(&project, "correct", &AFTER_COMMITS, 3);
+        assert!(reasons.contains("other-1 is redirected to /login and leaves"), "{reasons}");
+
+        project.edit("app.toml", "count = 1", "count = 1\nmay_be_refused = true");
+        sweep(&project, "correct", &AFTER_COMMITS, 0);
+
+        // A form that works is answered with a redirect too.
+        let working = ledger("lease", &input.replace("private", "orders"));
+        let redirect = r#"self.wfile.write(b"HTTP/1.0 303 -\r\nLocation: /orders\r\n\r\n")"#;
+        let answer = r#"self.answer(422 if reply == {"refused": True} else 200, reply)"#;
+        working.edit("ledger.py", answer, redirect);
+        sweep(&working, "correct", &AFTER_COMMITS, 0);
+    }
+
+    #[test]
+    #[ignore = "wide"]
     fn errors_within_a_flow_can_be_intended_only_beside_some_data() {
         for (path, exit_code) in [("partial", 0), ("misspelt", 3)] {
             let project = ledger("lease", "may_be_refused = true");

@@ -8,13 +8,18 @@
 //! | different | | they show after all |
 //! | the same | the same, apart from a list of all their ids | they are filtered out or overwritten |
 //! | the same | different | their loss could not be seen: inconclusive |
+//!
+//! A request that gets only redirects and changes nothing has not reached its code. That is inconclusive
+//! too.
 
 use crate::compare::comparison::RunComparison;
 use crate::expect::{places, stores};
 use crate::plan::ReferenceVariation;
 use crate::plan::references::final_rows;
 use crate::rows::mentions::InputMentions;
-use aftermath_core::application::{Application, Compare, Row, Store, View, cells, counted};
+use aftermath_core::application::{
+    Application, Compare, Destination, Row, Store, View, cells, counted,
+};
 use aftermath_core::workload::Recorded;
 use aftermath_record::words::{list, plural};
 use aftermath_systems::protocol::{Nanos, SECOND};
@@ -75,7 +80,10 @@ pub fn blind_spot(comparison: &RunComparison, is_deterministic: bool) -> Option<
         let passing = with(&traces, Trace::Passing);
         control = check.control(&passing[..passing.len().min(1)]);
     }
-    if let Control::Blind(why) = control { Some(why) } else { None }
+    if let Control::Blind(why) = control {
+        return Some(why);
+    }
+    (0..comparison.application.inputs.len()).find_map(|input| check.only_redirected(input))
 }
 
 /// Of these messages, the last one for each request of a flow.
@@ -176,6 +184,40 @@ impl Check<'_> {
         store.readers.is_empty()
             && stores::has_only_ids(&ids, store, others)
             && changes.all(|change| mentions.in_rows(&change.rows).is_empty())
+    }
+
+    /// Why no run can hold, if an input that should write is always redirected and changes nothing, as
+    /// when its path lacks a slash or it needs a login.
+    fn only_redirected(&self, number: usize) -> Option<String> {
+        let RunComparison { application, expectation, .. } = self.comparison;
+        let input = &application.inputs[number];
+        let Destination::Http { method, .. } = &input.destination else { return None };
+        let all = 0..application.messages.len();
+        let own = Vec::from_iter(all.filter(|it| application.messages[*it].input == number));
+        // An input that is alone has written the rows that the outputs need.
+        let is_alone = own.len() == application.messages.len();
+        if is_alone || input.may_be_refused || matches!(method.as_str(), "GET" | "HEAD") {
+            return None;
+        }
+        let first = &application.messages[*own.first()?];
+        let replies = &expectation.plain.application.replies;
+        let replies = Vec::from_iter(own.iter().filter_map(|it| replies.get(it)?.first()));
+        let is_redirect = |reply: &&Row| match reply.get(cells::STATUS).map(String::as_str) {
+            Some("301") => true,
+            // A request of a flow may do no more than set a cookie.
+            Some("302" | "303") => !first.is_one_of_several(),
+            _ => false,
+        };
+        let location = replies.first()?.get(cells::LOCATION)?;
+        let is_idle =
+            replies.iter().all(is_redirect) && matches!(self.control(&own), Control::Harmless);
+        is_idle.then(|| {
+            format!(
+                "even without a fault, {} is redirected to {location} and leaves no change; \
+                 correct it, or write `may_be_refused = true` in [inputs.{}] if you intend that",
+                first.id, input.name
+            )
+        })
     }
 
     /// Makes the run without these messages. If it fails, other inputs depend on them.

@@ -185,6 +185,8 @@ class Api(BaseHTTPRequestHandler):
             return self.answer(200, {"errors": [{"message": "no such mutation"}]})
         if self.path == "/partial":
             return self.answer(200, {"data": {"cart": 7}, "errors": [{"message": "no suggestions"}]})
+        if self.path == "/private":
+            return self.wfile.write(b"HTTP/1.0 302 -\r\nLocation: /login\r\n\r\n")
         request = json.loads(body)
         db = connect()
         reply = globals()[os.environ["DESIGN"]](db, request["id"], request["n"])
