@@ -180,8 +180,8 @@ pub struct InputTable {
     #[schemars(extend("uniqueItems" = true))]
     pub ignore_reply: Vec<String>,
     /// Whether the application may refuse all these messages without faults, as it should if they lack
-    /// a permission. Otherwise that makes runs inconclusive. Another input must be accepted, and come
-    /// last. In a flow, it is about the last request, and those that get `errors` beside some `data`.
+    /// a permission. Otherwise that makes runs inconclusive. Another input must be accepted, and the
+    /// last message of all must still change an output. In a flow, it is about the last request.
     pub may_be_refused: bool,
 }
 
@@ -207,6 +207,9 @@ pub struct RequestTable {
     pub form: Option<Fields>,
     /// Its headers. Those of a flow also have the `headers` of their input.
     pub headers: Fields,
+    /// Not for a login. Whether this request may always be redirected without effect, or get `errors`
+    /// beside some `data`. The last request of a flow may then be refused in any way.
+    pub may_be_refused: bool,
 }
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]

@@ -237,13 +237,19 @@ mod wide {
         sweep(&working, "correct", &AFTER_COMMITS, 0);
     }
 
+    /// A design with a second input, whose flow has these paths.
+    fn with_flow(design: &str, paths: &[&str]) -> Project {
+        let request = |path: &&str| format!("{{ http = 'POST http://api:8000/{path}' }}");
+        let requests = Vec::from_iter(paths.iter().map(request)).join(", ");
+        ledger(design, &format!("[inputs.other]\nflow = [{requests}]\ncount = 1"))
+    }
+
     #[test]
     #[ignore = "wide"]
     fn errors_within_a_flow_can_be_intended_only_beside_some_data() {
         for (path, exit_code) in [("partial", 0), ("misspelt", 3)] {
-            let project = ledger("lease", "may_be_refused = true");
-            let flow = format!("flow = ['POST http://api:8000/{path}', 'POST /orders']");
-            project.edit("app.toml", "http = \"POST http://api:8000/orders\"", &flow);
+            let project = with_flow("lease", &[path, "orders"]);
+            project.edit("app.toml", "' }, ", "', may_be_refused = true }, ");
             sweep(&project, "correct", &AFTER_COMMITS, exit_code);
         }
     }

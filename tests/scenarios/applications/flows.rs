@@ -71,6 +71,10 @@ fn mistakes_are_shown_in_their_line() {
         ("http = 'http://api/'\nflow = ['/a']", "mutually exclusive"),
         ("http = 'http://api/'\nbody = 'a'\nform = { a = 1 }", "mutually exclusive"),
         ("http = 'http://api/'\nlogin = ['http://web/']", "no node or role `web`"),
+        (
+            "http = 'http://api/'\nlogin = [{ http = 'http://api/', may_be_refused = true }]",
+            "a login must be accepted",
+        ),
         ("list = 'a'\nlogin = ['http://api/']", "`login` does not apply to `list`"),
         ("list = 'a'\nform = { a = 1 }", "`form` does not apply to `list`"),
         ("append = 'orders.jsonl'", "$RUN/orders.jsonl"),

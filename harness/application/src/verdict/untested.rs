@@ -4,7 +4,7 @@
 //! was never tested. Each request of a flow counts as an input.
 
 use aftermath_core::application::cells::{graphql_error, has_graphql_data};
-use aftermath_core::application::{Application, OutputLog};
+use aftermath_core::application::{Application, Message, OutputLog};
 use aftermath_core::workload::Recorded;
 use aftermath_systems::protocol::Nanos;
 use std::collections::BTreeSet;
@@ -43,7 +43,7 @@ pub fn never_accepted(application: &Application, plain: &Recorded) -> Option<Str
             (true, false) => ", and so is every other message of its input",
         };
         let alternative = if may_be_intended {
-            format!("write `may_be_refused = true` in [inputs.{}] if you intend that", input.name)
+            how_to_allow_refusal(application, message)
         } else {
             "remove it".to_string()
         };
@@ -63,6 +63,16 @@ pub fn never_accepted(application: &Application, plain: &Recorded) -> Option<Str
             last.id
         )
     })
+}
+
+/// The advice for a user who intends that a message is never accepted.
+pub fn how_to_allow_refusal(application: &Application, message: &Message) -> String {
+    let request = match &message.flow {
+        Some(part) if message.is_one_of_several() => format!("request {} of ", part.position + 1),
+        _ => String::new(),
+    };
+    let input = &application.inputs[message.input].name;
+    format!("write `may_be_refused = true` in {request}[inputs.{input}] if you intend that")
 }
 
 /// Whether any output of a run has changed after this time.

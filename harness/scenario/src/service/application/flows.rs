@@ -6,7 +6,7 @@ use super::places;
 use super::rows::InputRow;
 use crate::application_sections::{Body, InputTable, RequestEntry, RequestTable};
 use crate::service::entries::Entry;
-use aftermath_core::application::{Application, Destination, FlowPart, Login, Message};
+use aftermath_core::application::{Application, Destination, FlowPart, Input, Login, Message};
 use aftermath_core::cluster::ClusterSpec;
 use aftermath_tables::diagnostic::Problem;
 use serde_json::Value;
@@ -39,6 +39,10 @@ impl Flow {
         let of_login =
             if entry.has("login") { listed(entry, "login", &table.login)? } else { Vec::new() };
         for (place, mut keys) in of_login {
+            if keys.may_be_refused {
+                let problem = Problem::new("a login must be accepted").help("remove this key");
+                entry.key_error(&format!("{place}may_be_refused"), problem);
+            }
             // A login is made once, so it has neither the body nor the key of a row.
             if keys.body.is_none() && keys.form.is_none() {
                 keys.body = Some(Body::Text(String::new()));
@@ -69,7 +73,9 @@ impl Flow {
     ) -> Option<Vec<Message>> {
         let first_input = application.inputs.len();
         for template in &self.requests {
-            application.inputs.push(template.target.input(&entry.name, resends));
+            let may_be_refused = template.table.may_be_refused;
+            let input = template.target.input(&entry.name, resends);
+            application.inputs.push(Input { may_be_refused, ..input });
         }
         let length = self.requests.len();
         let mut messages = Vec::new();
@@ -161,7 +167,8 @@ fn listed(
 fn own_requests(entry: &Entry, table: &InputTable) -> Option<Vec<(String, RequestTable)>> {
     let InputTable { http, body, form, headers, .. } = table.clone();
     if http.is_some() {
-        return Some(vec![(String::new(), RequestTable { http, body, form, headers })]);
+        let keys = RequestTable { http, body, form, headers, ..RequestTable::default() };
+        return Some(vec![(String::new(), keys)]);
     }
     for key in ["body", "form"] {
         entry.reject(key, "a `flow`", "write it in the table of one of its requests");
@@ -201,10 +208,11 @@ impl Template {
         for (key, value) in written.as_object_mut()? {
             blanks.extract_all(value).map_err(|problem| report(key, problem)).ok()?;
         }
-        let RequestTable { http, body, form, headers } = serde_json::from_value(written).ok()?;
+        let RequestTable { http, body, form, headers, may_be_refused } =
+            serde_json::from_value(written).ok()?;
         let target = target(http.as_deref()?, previous, spec);
         let target = target.map_err(|problem| report("http", problem)).ok()?;
-        let table = InputTable { body, form, headers, ..InputTable::default() };
+        let table = InputTable { body, form, headers, may_be_refused, ..InputTable::default() };
         for (key, problem) in messages::mistakes(&table) {
             entry.key_error(&located(entry, &place, &key), problem);
         }

@@ -41,9 +41,12 @@ pub fn add(
         application.inputs.push(target.input(&entry.name, table.resend));
         single_messages(entry, &table, &target, &rows?, application.inputs.len() - 1)?
     };
+    // The other requests of a flow have keys of their own, so that one excuse does not cover them all.
+    if let Some(last) = messages.last() {
+        application.inputs[last.input].may_be_refused |= table.may_be_refused;
+    }
     for (earlier, message) in (0..).zip(messages) {
         application.inputs[message.input].ignored_in_reply.clone_from(&table.ignore_reply);
-        application.inputs[message.input].may_be_refused = table.may_be_refused;
         let due_ns = table.start.ns().saturating_add(table.every.ns().saturating_mul(earlier));
         if due_ns > DUE_MAX_NS {
             let problem = Problem::new("the last message would be due after more than ten days");
