@@ -231,10 +231,14 @@ mod wide {
 
         // A form that works is answered with a redirect too.
         let working = ledger("lease", &input.replace("private", "orders"));
+        redirect_after_orders(&working);
+        sweep(&working, "correct", &AFTER_COMMITS, 0);
+    }
+
+    fn redirect_after_orders(project: &Project) {
         let redirect = r#"self.wfile.write(b"HTTP/1.0 303 -\r\nLocation: /orders\r\n\r\n")"#;
         let answer = r#"self.answer(422 if reply == {"refused": True} else 200, reply)"#;
-        working.edit("ledger.py", answer, redirect);
-        sweep(&working, "correct", &AFTER_COMMITS, 0);
+        project.edit("ledger.py", answer, redirect);
     }
 
     /// A design with a second input, whose flow has these paths.
@@ -242,6 +246,40 @@ mod wide {
         let request = |path: &&str| format!("{{ http = 'POST http://api:8000/{path}' }}");
         let requests = Vec::from_iter(paths.iter().map(request)).join(", ");
         ledger(design, &format!("[inputs.other]\nflow = [{requests}]\ncount = 1"))
+    }
+
+    #[test]
+    #[ignore = "wide"]
+    fn a_redirected_request_of_a_flow_holds_only_if_it_has_an_effect() {
+        for (paths, request) in [
+            (["private", "private"], "other-1.1"),
+            (["private", "orders"], "other-1.1"),
+            (["orders", "private"], "other-1.2"),
+        ] {
+            let reasons = sweep(&with_flow("lease", &paths), "correct", &AFTER_COMMITS, 3);
+            assert!(reasons.contains(&format!("{request} is redirected to /login")), "{reasons}");
+        }
+
+        // This request only sets a cookie, but the next one needs it.
+        sweep(&with_flow("lease", &["consent", "private"]), "correct", &AFTER_COMMITS, 0);
+
+        // The row of this one is deleted by the next.
+        let undone = with_flow("declined", &["orders", "cancel"]);
+        redirect_after_orders(&undone);
+        sweep(&undone, "correct", &AFTER_COMMITS, 0);
+    }
+
+    #[test]
+    #[ignore = "wide"]
+    fn an_intended_redirect_excuses_no_other_request_of_its_flow() {
+        let project = with_flow("lease", &["private", "consent", "orders"]);
+        project.edit("app.toml", "count = 1", "count = 1\nmay_be_refused = true");
+        project.edit("app.toml", "consent'", "consent', may_be_refused = true");
+        let reasons = sweep(&project, "correct", &AFTER_COMMITS, 3);
+        assert!(reasons.contains("in request 1 of [inputs.other] if you intend"), "{reasons}");
+
+        project.edit("app.toml", "private'", "private', may_be_refused = true");
+        sweep(&project, "correct", &AFTER_COMMITS, 0);
     }
 
     #[test]

@@ -12,6 +12,7 @@
 //! A request that gets only redirects and changes nothing has not reached its code. That is inconclusive
 //! too.
 
+use super::untested::how_to_allow_refusal;
 use crate::compare::comparison::RunComparison;
 use crate::expect::{places, stores};
 use crate::plan::ReferenceVariation;
@@ -24,6 +25,7 @@ use aftermath_core::workload::Recorded;
 use aftermath_record::words::{list, plural};
 use aftermath_systems::protocol::{Nanos, SECOND};
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 /// The inputs are spaced out only if that adds at most this much time, in virtual and in real time.
 const SPACING_MAX_NS: Nanos = 300 * SECOND;
@@ -187,7 +189,9 @@ impl Check<'_> {
     }
 
     /// Why no run can hold, if an input that should write is always redirected and changes nothing, as
-    /// when its path lacks a slash or it needs a login.
+    /// when its path lacks a slash or it needs a login. Each request of a flow counts as an input. A
+    /// cookie that it sets is a change only if a later write needs it, because a redirect to a login
+    /// page often sets one too.
     fn only_redirected(&self, number: usize) -> Option<String> {
         let RunComparison { application, expectation, .. } = self.comparison;
         let input = &application.inputs[number];
@@ -202,31 +206,51 @@ impl Check<'_> {
         let first = &application.messages[*own.first()?];
         let replies = &expectation.plain.application.replies;
         let replies = Vec::from_iter(own.iter().filter_map(|it| replies.get(it)?.first()));
-        let is_redirect = |reply: &&Row| match reply.get(cells::STATUS).map(String::as_str) {
-            Some("301") => true,
-            // A request of a flow may do no more than set a cookie.
-            Some("302" | "303") => !first.is_one_of_several(),
-            _ => false,
+        let is_redirect = |reply: &&Row| {
+            matches!(reply.get(cells::STATUS).map(String::as_str), Some("301" | "302" | "303"))
         };
         let location = replies.first()?.get(cells::LOCATION)?;
-        let is_idle =
-            replies.iter().all(is_redirect) && matches!(self.control(&own), Control::Harmless);
+        let is_idle = replies.iter().all(is_redirect)
+            && matches!(self.control(&own), Control::Harmless)
+            && !self.is_undone_later(&own);
         is_idle.then(|| {
             format!(
                 "even without a fault, {} is redirected to {location} and leaves no change; \
-                 correct it, or write `may_be_refused = true` in [inputs.{}] if you intend that",
-                first.id, input.name
+                 correct it, or {}",
+                first.id,
+                how_to_allow_refusal(application, first)
             )
         })
+    }
+
+    /// Whether these requests change the outputs once the later requests of their flows are left out,
+    /// which may overwrite or delete their rows.
+    fn is_undone_later(&self, requests: &[usize]) -> bool {
+        let RunComparison { application, expectation, .. } = self.comparison;
+        let is_later = |message: &usize| {
+            requests.iter().any(|own| own < message && application.is_same_flow(*own, *message))
+        };
+        let later = Vec::from_iter((0..application.messages.len()).filter(is_later));
+        let rows_without = |messages: &[usize]| {
+            self.run_without(messages).map(|run| expectation.shape.state_of(&run).rows)
+        };
+        match (rows_without(&later), rows_without(&[&later, requests].concat())) {
+            (Ok(with_requests), Ok(without_requests)) => with_requests != without_requests,
+            _ => false,
+        }
+    }
+
+    fn run_without(&self, messages: &[usize]) -> Result<Arc<Recorded>, String> {
+        let mut copies = vec![1; self.comparison.application.messages.len()];
+        messages.iter().for_each(|message| copies[*message] = 0);
+        self.comparison.with_copies(&copies)
     }
 
     /// Makes the run without these messages. If it fails, other inputs depend on them.
     fn control(&self, messages: &[usize]) -> Control {
         let RunComparison { application, expectation, .. } = self.comparison;
         let Some(first) = messages.first() else { return Control::Harmless };
-        let mut copies = vec![1; application.messages.len()];
-        messages.iter().for_each(|message| copies[*message] = 0);
-        let Ok(without) = self.comparison.with_copies(&copies) else { return Control::Shows };
+        let Ok(without) = self.run_without(messages) else { return Control::Shows };
         let shape = &expectation.shape;
         if shape.state_of(&without).rows != shape.state_of(&expectation.plain).rows {
             return Control::Shows;

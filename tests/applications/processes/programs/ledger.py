@@ -185,10 +185,15 @@ class Api(BaseHTTPRequestHandler):
             return self.answer(200, {"errors": [{"message": "no such mutation"}]})
         if self.path == "/partial":
             return self.answer(200, {"data": {"cart": 7}, "errors": [{"message": "no suggestions"}]})
-        if self.path == "/private":
+        if self.path == "/consent":
+            return self.wfile.write(b"HTTP/1.0 303 -\r\nLocation: /\r\nSet-Cookie: agreed=1\r\n\r\n")
+        if self.path == "/private" and self.headers["Cookie"] != "agreed=1":
             return self.wfile.write(b"HTTP/1.0 302 -\r\nLocation: /login\r\n\r\n")
         request = json.loads(body)
         db = connect()
+        if self.path == "/cancel":
+            db.execute("delete from orders where ref = ?", [request["id"]])
+            return self.answer(200, None)
         reply = globals()[os.environ["DESIGN"]](db, request["id"], request["n"])
         db.commit()
         db.close()
