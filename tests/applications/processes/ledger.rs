@@ -224,7 +224,7 @@ mod wide {
         let input = "[inputs.other]\nhttp = 'POST http://api:8000/private'\ncount = 1";
         let project = ledger("lease", input);
         let reasons = sweep(&project, "correct", &AFTER_COMMITS, 3);
-        assert!(reasons.contains("other-1 is redirected to /login and leaves"), "{reasons}");
+        assert!(reasons.contains("other-1 is redirected to /login, and no output"), "{reasons}");
 
         project.edit("app.toml", "count = 1", "count = 1\nmay_be_refused = true");
         sweep(&project, "correct", &AFTER_COMMITS, 0);
@@ -267,6 +267,95 @@ mod wide {
         let undone = with_flow("declined", &["orders", "cancel"]);
         redirect_after_orders(&undone);
         sweep(&undone, "correct", &AFTER_COMMITS, 0);
+    }
+
+    #[test]
+    #[ignore = "wide"]
+    fn a_random_value_in_a_row_that_is_deleted_later_is_no_effect_of_a_redirected_request() {
+        let project = with_flow("declined", &["draft", "private", "cancel"]);
+        project.edit("app.toml", "count = 1", "count = 2");
+        let reasons = sweep(&project, "correct", &AFTER_COMMITS, 3);
+        assert!(reasons.contains("other-1.2 is redirected to /login"), "{reasons}");
+    }
+
+    #[test]
+    #[ignore = "wide"]
+    fn a_stored_session_is_no_effect_of_a_redirected_request() {
+        let beside =
+            ledger("lease", "[inputs.other]\nhttp = 'POST http://api:8000/private'\ncount = 4");
+        let alone = ledger("lease", "");
+        alone.edit("app.toml", "8000/orders", "8000/private");
+        for (project, request) in [
+            (beside, "other-1"),
+            (alone, "orders-1"),
+            (with_flow("lease", &["private", "orders"]), "other-1.1"),
+        ] {
+            project.edit(
+                "app.toml",
+                "SEEDED = 5",
+                "SEEDED = 5, SESSIONS = 'yes', LOCATION = '/home'",
+            );
+            let reasons = sweep(&project, "correct", &AFTER_COMMITS, 3);
+            assert!(reasons.contains(&format!("{request} is redirected to /home")), "{reasons}");
+        }
+    }
+
+    #[test]
+    #[ignore = "wide"]
+    fn a_log_of_requests_is_no_effect_of_a_redirected_one() {
+        for (logged, status, location) in [
+            ("path", 302, "/home"),
+            ("method", 302, "/users/sign_in"),
+            ("body", 302, "/auth?next=%2Fprivate"),
+            ("body", 302, "/auth?lang=en&back=http://api:8000/private/"),
+            ("body", 301, "/private/"),
+        ] {
+            let project = with_flow("lease", &["private", "orders"]);
+            let vars = format!("AUDIT = '{logged}', STATUS = {status}, LOCATION = '{location}'");
+            project.edit("app.toml", "SEEDED = 5", &vars);
+            let reasons = sweep(&project, "correct", &AFTER_COMMITS, 3);
+            assert!(
+                reasons.contains(&format!("other-1.1 is redirected to {location}")),
+                "{reasons}"
+            );
+        }
+    }
+
+    #[test]
+    #[ignore = "wide"]
+    fn a_redirect_asks_to_come_back_to_a_path_with_a_placeholder() {
+        let project = with_flow("lease", &["partial", "private/{reply.data.cart}/pay", "orders"]);
+        project.edit("app.toml", "partial'", "partial', may_be_refused = true");
+        project.edit(
+            "app.toml",
+            "SEEDED = 5",
+            "AUDIT = 'body', LOCATION = '/a?next=/private/7/pay'",
+        );
+        let reasons = sweep(&project, "correct", &AFTER_COMMITS, 3);
+        assert!(reasons.contains("other-1.2 is redirected to /a?next="), "{reasons}");
+    }
+
+    #[test]
+    #[ignore = "wide"]
+    fn a_form_may_redirect_to_the_login_page_if_its_text_is_stored() {
+        let input = "[inputs.other]\nhttp = 'POST http://api:8000/comment'\ncount = 1
+            form = { text = 'ann@example.com' }";
+        let project = ledger("lease", input);
+        project.edit("app.toml", "SEEDED = 5", "LOCATION = '/login?next=/home'");
+        sweep(&project, "correct", &AFTER_COMMITS, 0);
+    }
+
+    #[test]
+    #[ignore = "wide"]
+    fn the_row_of_a_working_form_is_not_taken_for_a_session() {
+        // The first gets a cookie, but its row has its text. The second has no text, but gets no cookie.
+        for text in ["Nice post", "7"] {
+            let input = format!(
+                "[inputs.other]\nhttp = 'POST http://api:8000/comment'\ncount = 1
+                form = {{ text = '{text}' }}"
+            );
+            sweep(&ledger("lease", &input), "correct", &AFTER_COMMITS, 0);
+        }
     }
 
     #[test]

@@ -81,6 +81,13 @@ impl RunComparison<'_> {
         (self.references)(&ReferenceVariation::Copies(copies.to_vec()))
     }
 
+    /// The reference run that leaves out these messages.
+    pub fn run_without(&self, messages: &[usize]) -> Result<Arc<Recorded>, String> {
+        let mut copies = vec![1; self.application.messages.len()];
+        messages.iter().for_each(|message| copies[*message] = 0);
+        self.with_copies(&copies)
+    }
+
     /// Whether what a resend explains counts against an output. The probe is resent even if its input
     /// says not to, and no guarantee covers that.
     pub fn is_end_to_end(&self, output: usize) -> bool {

@@ -8,24 +8,18 @@
 //! | different | | they show after all |
 //! | the same | the same, apart from a list of all their ids | they are filtered out or overwritten |
 //! | the same | different | their loss could not be seen: inconclusive |
-//!
-//! A request that gets only redirects and changes nothing has not reached its code. That is inconclusive
-//! too.
 
-use super::untested::how_to_allow_refusal;
+use super::redirects::only_redirected;
 use crate::compare::comparison::RunComparison;
 use crate::expect::{places, stores};
 use crate::plan::ReferenceVariation;
 use crate::plan::references::final_rows;
 use crate::rows::mentions::InputMentions;
-use aftermath_core::application::{
-    Application, Compare, Destination, Row, Store, View, cells, counted,
-};
+use aftermath_core::application::{Application, Compare, Row, Store, View, cells, counted};
 use aftermath_core::workload::Recorded;
 use aftermath_record::words::{list, plural};
 use aftermath_systems::protocol::{Nanos, SECOND};
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
 
 /// The inputs are spaced out only if that adds at most this much time, in virtual and in real time.
 const SPACING_MAX_NS: Nanos = 300 * SECOND;
@@ -85,7 +79,7 @@ pub fn blind_spot(comparison: &RunComparison, is_deterministic: bool) -> Option<
     if let Control::Blind(why) = control {
         return Some(why);
     }
-    (0..comparison.application.inputs.len()).find_map(|input| check.only_redirected(input))
+    (0..comparison.application.inputs.len()).find_map(|input| only_redirected(comparison, input))
 }
 
 /// Of these messages, the last one for each request of a flow.
@@ -188,69 +182,11 @@ impl Check<'_> {
             && changes.all(|change| mentions.in_rows(&change.rows).is_empty())
     }
 
-    /// Why no run can hold, if an input that should write is always redirected and changes nothing, as
-    /// when its path lacks a slash or it needs a login. Each request of a flow counts as an input. A
-    /// cookie that it sets is a change only if a later write needs it, because a redirect to a login
-    /// page often sets one too.
-    fn only_redirected(&self, number: usize) -> Option<String> {
-        let RunComparison { application, expectation, .. } = self.comparison;
-        let input = &application.inputs[number];
-        let Destination::Http { method, .. } = &input.destination else { return None };
-        let all = 0..application.messages.len();
-        let own = Vec::from_iter(all.filter(|it| application.messages[*it].input == number));
-        // An input that is alone has written the rows that the outputs need.
-        let is_alone = own.len() == application.messages.len();
-        if is_alone || input.may_be_refused || matches!(method.as_str(), "GET" | "HEAD") {
-            return None;
-        }
-        let first = &application.messages[*own.first()?];
-        let replies = &expectation.plain.application.replies;
-        let replies = Vec::from_iter(own.iter().filter_map(|it| replies.get(it)?.first()));
-        let is_redirect = |reply: &&Row| {
-            matches!(reply.get(cells::STATUS).map(String::as_str), Some("301" | "302" | "303"))
-        };
-        let location = replies.first()?.get(cells::LOCATION)?;
-        let is_idle = replies.iter().all(is_redirect)
-            && matches!(self.control(&own), Control::Harmless)
-            && !self.is_undone_later(&own);
-        is_idle.then(|| {
-            format!(
-                "even without a fault, {} is redirected to {location} and leaves no change; \
-                 correct it, or {}",
-                first.id,
-                how_to_allow_refusal(application, first)
-            )
-        })
-    }
-
-    /// Whether these requests change the outputs once the later requests of their flows are left out,
-    /// which may overwrite or delete their rows.
-    fn is_undone_later(&self, requests: &[usize]) -> bool {
-        let RunComparison { application, expectation, .. } = self.comparison;
-        let is_later = |message: &usize| {
-            requests.iter().any(|own| own < message && application.is_same_flow(*own, *message))
-        };
-        let later = Vec::from_iter((0..application.messages.len()).filter(is_later));
-        let rows_without = |messages: &[usize]| {
-            self.run_without(messages).map(|run| expectation.shape.state_of(&run).rows)
-        };
-        match (rows_without(&later), rows_without(&[&later, requests].concat())) {
-            (Ok(with_requests), Ok(without_requests)) => with_requests != without_requests,
-            _ => false,
-        }
-    }
-
-    fn run_without(&self, messages: &[usize]) -> Result<Arc<Recorded>, String> {
-        let mut copies = vec![1; self.comparison.application.messages.len()];
-        messages.iter().for_each(|message| copies[*message] = 0);
-        self.comparison.with_copies(&copies)
-    }
-
     /// Makes the run without these messages. If it fails, other inputs depend on them.
     fn control(&self, messages: &[usize]) -> Control {
         let RunComparison { application, expectation, .. } = self.comparison;
         let Some(first) = messages.first() else { return Control::Harmless };
-        let Ok(without) = self.run_without(messages) else { return Control::Shows };
+        let Ok(without) = self.comparison.run_without(messages) else { return Control::Shows };
         let shape = &expectation.shape;
         if shape.state_of(&without).rows != shape.state_of(&expectation.plain).rows {
             return Control::Shows;

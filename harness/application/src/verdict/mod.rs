@@ -13,6 +13,7 @@
 //! | Was an input accepted, did the work end, and did the application serve again? | `evidence` |
 //! | Does each input work without faults? | `untested` |
 //! | Would the outputs show the loss of each input? | `blind_spots` |
+//! | Has a request that is only redirected reached its code? | `redirects` |
 //! | Do the jobs of an application without inputs keep their schedules? | `scheduler` |
 
 mod blind_spots;
@@ -20,6 +21,7 @@ mod evidence;
 mod output;
 mod overlaps;
 mod procedure;
+mod redirects;
 mod scheduler;
 mod untested;
 

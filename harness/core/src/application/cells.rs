@@ -82,6 +82,12 @@ pub fn may_be_count(column: &str) -> bool {
     is_count(column) || column.rsplit('.').next() == Some("total")
 }
 
+/// Where a reply leads, if it is a redirect that acknowledges its request.
+pub fn redirect_of(reply: &Row) -> Option<&String> {
+    let is_redirect = matches!(reply.get(STATUS)?.as_str(), "301" | "302" | "303");
+    reply.get(LOCATION).filter(|_| is_redirect)
+}
+
 /// The row of one record: the fields of a JSON object, or else the whole text as `value`.
 pub fn from_text(bytes: &[u8]) -> Row {
     let text = text_of(bytes);

@@ -7,6 +7,9 @@
 use super::{Application, Message, Overlapped};
 use serde::{Deserialize, Serialize};
 
+/// A path with one of these words, once its signs are removed, is that of a login page.
+const LOGIN_WORDS: [&str; 2] = ["login", "signin"];
+
 /// The place of a message in its flow.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct FlowPart {
@@ -42,6 +45,13 @@ impl Blank {
     /// The text that stands for the blank with this index. Neither URLs nor JSON escape any of it.
     pub fn marker(index: usize) -> String {
         format!("{}{index}~", Blank::MARKER_START)
+    }
+
+    /// What comes before the first marker of a text, and after the last one.
+    pub fn text_around(text: &str) -> Option<(&str, &str)> {
+        let (start, _) = text.split_once(Blank::MARKER_START)?;
+        let (_, last) = text.rsplit_once(Blank::MARKER_START)?;
+        Some((start, last.split_once('~')?.1))
     }
 }
 
@@ -103,4 +113,15 @@ impl Application {
         rivals.push(pair.rival);
         rivals
     }
+}
+
+/// A path without its query and its last slash.
+pub fn page(path: &str) -> &str {
+    path.split('?').next().unwrap_or_default().trim_end_matches('/')
+}
+
+/// Whether a path is named like a login page.
+pub fn is_login_page(path: &str) -> bool {
+    let letters = page(path).to_lowercase().replace(['-', '_'], "");
+    letters.split(['/', '.']).any(|word| LOGIN_WORDS.contains(&word))
 }

@@ -25,7 +25,7 @@ mod stores;
 mod table;
 
 pub use cells::Row;
-pub use flows::{Blank, FlowPart, Login};
+pub use flows::{Blank, FlowPart, Login, is_login_page, page};
 pub use rows::{Generated, Rewritten, View, counted, sum};
 pub use run::{
     ApplicationPlan, Change, Discovered, Goal, Observation, OutputLog, Overlapped, PlannedSend,

@@ -13,6 +13,7 @@ import uuid
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 from threading import Thread
+from urllib.parse import parse_qs
 
 IS_BUGGY = bool(os.environ.get("BUGGY"))
 SEEDED = int(os.environ.get("SEEDED", "5"))
@@ -179,6 +180,11 @@ class Api(BaseHTTPRequestHandler):
 
     def do_POST(self):
         body = self.rfile.read(int(self.headers["Content-Length"]))
+        if os.environ.get("SESSIONS") and "visit=" not in self.headers.get("Cookie", ""):
+            connect().execute("insert into sessions values (?, 'guest')", [str(uuid.uuid4())])
+        if os.environ.get("AUDIT"):
+            logged = {"path": self.path, "method": "POST", "body": body.decode()}[os.environ["AUDIT"]]
+            connect().execute("insert into audit (text) values (?)", [logged])
         if self.path == "/login":
             return self.answer(200, {"token": "made-up-token"})
         if self.path == "/misspelt":
@@ -187,12 +193,26 @@ class Api(BaseHTTPRequestHandler):
             return self.answer(200, {"data": {"cart": 7}, "errors": [{"message": "no suggestions"}]})
         if self.path == "/consent":
             return self.wfile.write(b"HTTP/1.0 303 -\r\nLocation: /\r\nSet-Cookie: agreed=1\r\n\r\n")
-        if self.path == "/private" and self.headers["Cookie"] != "agreed=1":
-            return self.wfile.write(b"HTTP/1.0 302 -\r\nLocation: /login\r\n\r\n")
+        if self.path.startswith("/private") and "agreed=1" not in self.headers.get("Cookie", ""):
+            location = os.environ.get("LOCATION", "/login")
+            status = os.environ.get("STATUS", "302")
+            head = f"HTTP/1.0 {status} -\r\nLocation: {location}\r\n"
+            head += f"Set-Cookie: visit={uuid.uuid4()}\r\n\r\n"
+            return self.wfile.write(head.encode())
+        if self.path == "/comment":
+            text = parse_qs(body.decode())["text"][0]
+            connect().execute("insert into comments values (?, ?)", [str(uuid.uuid4()), f"Ann: {text}"])
+            cookie = "Set-Cookie: thanks=1\r\n" if text.startswith("Nice") else ""
+            location = os.environ.get("LOCATION", "/")
+            return self.wfile.write(f"HTTP/1.0 303 -\r\nLocation: {location}\r\n{cookie}\r\n".encode())
         request = json.loads(body)
         db = connect()
+        if self.path == "/draft":
+            db.execute("delete from orders where ref like ? || '%'", [request["id"]])
+            db.execute("insert into orders values (?)", [f"{request['id']} {uuid.uuid4()}"])
+            return self.answer(200, None)
         if self.path == "/cancel":
-            db.execute("delete from orders where ref = ?", [request["id"]])
+            db.execute("delete from orders where ref like ? || '%'", [request["id"]])
             return self.answer(200, None)
         reply = globals()[os.environ["DESIGN"]](db, request["id"], request["n"])
         db.commit()
@@ -211,6 +231,9 @@ def set_up(db):
         pragma journal_mode = wal;
         create table orders (ref primary key) without rowid;
         create table leases (ref);
+        create table audit (id integer primary key, text);
+        create table sessions (id primary key, user) without rowid;
+        create table comments (id primary key, text) without rowid;
         create table uploads (ref, path);
         create table vouchers (ref primary key, digest);
         create table seats (seat primary key, guest);

@@ -15,13 +15,10 @@ use super::progress::Progress;
 use crate::cluster::builtin::requests::{Delivery, Request};
 use crate::error::{Error, Result};
 use aftermath_connectors::{Cookie, Known, Reply};
-use aftermath_core::application::{Destination, Message};
+use aftermath_core::application::{Destination, Message, is_login_page, page};
 
 const UNAUTHORIZED: u16 = 401;
 const FORBIDDEN: u16 = 403;
-
-/// A path with one of these words, once its signs are removed, is that of a login page.
-const LOGIN_WORDS: [&str; 2] = ["login", "signin"];
 
 /// Whether a message can be sent now. One that is in no flow always can.
 pub fn is_open(progress: &Progress, message: usize) -> Result<bool> {
@@ -230,10 +227,9 @@ impl Browser<'_> {
             return false;
         };
         let target = page(location);
-        let letters = target.to_lowercase().replace(['-', '_'], "");
-        let is_named_so = letters.split(['/', '.']).any(|word| LOGIN_WORDS.contains(&word));
         let mut own = self.requests_until_password(login).iter();
-        is_named_so || (!target.is_empty() && own.any(|request| page(&request.path) == target))
+        is_login_page(location)
+            || (!target.is_empty() && own.any(|request| page(&request.path) == target))
     }
 
     /// The requests of a login without the pages that it reads afterwards, which need the session.
@@ -247,9 +243,4 @@ impl Browser<'_> {
         let last = requests.iter().rposition(|request| !is_get(request));
         last.map_or(requests, |last| &requests[..=last])
     }
-}
-
-/// A path without its query and its last slash.
-fn page(path: &str) -> &str {
-    path.split('?').next().unwrap_or_default().trim_end_matches('/')
 }
