@@ -347,6 +347,15 @@ mod wide {
 
     #[test]
     #[ignore = "wide"]
+    fn a_discovery_that_finds_nothing_says_where_a_request_was_redirected() {
+        let project = ledger("lease", "");
+        project.edit("app.toml", "8000/orders", "8000/private");
+        let result = project.aftermath(&["sweep", "app.toml", "--case", "correct"]).exits(2);
+        result.complains("A request was redirected to /login");
+    }
+
+    #[test]
+    #[ignore = "wide"]
     fn the_row_of_a_working_form_is_not_taken_for_a_session() {
         // The first gets a cookie, but its row has its text. The second has no text, but gets no cookie.
         for text in ["Nice post", "7"] {

@@ -7,7 +7,7 @@ use super::{places, programs, stores};
 use crate::plan::ReferenceVariation;
 use aftermath_core::application::{
     Adjustment, Application, ApplicationPlan, Channel, Compare, Discovered, Observation, Output,
-    Source,
+    Source, cells,
 };
 use aftermath_core::claims::Claims;
 use aftermath_core::cluster::{ClusterSpec, HOSTS_MAX};
@@ -95,11 +95,21 @@ fn why_none(run: &Observation) -> String {
         ),
         _ => format!(
             "the scenario has no outputs, and its inputs change no table, file, stream or call that \
-             could be one\n  Add [outputs.NAME] with, say, http = \"http://api:8000/orders\", or check \
+             could be one{}\n  Add [outputs.NAME] with, say, http = \"http://api:8000/orders\", or check \
              that the application reads its inputs.{}",
+            turned_away(run).unwrap_or_default(),
             run.log_endings
         ),
     }
+}
+
+/// A line about the first request that was rejected, or else redirected.
+fn turned_away(run: &Observation) -> Option<String> {
+    if let Some(why) = run.sent.iter().find_map(|sent| sent.error.as_ref()) {
+        return Some(format!("\n  An input was rejected with: {why}"));
+    }
+    let location = run.replies.values().flatten().find_map(cells::redirect_of)?;
+    Some(format!("\n  A request was redirected to {location}, so check its path and its `login`."))
 }
 
 /// Fails if `[discovered]` adjusts an output that has none of these names. To drop such a place does
