@@ -107,7 +107,7 @@ impl Browser<'_> {
         }
         let (mut delivery, reply) = self.request(message, is_redelivery)?;
         if let Some(why) = delivery.error_mut().filter(|_| self.asks_for_login(message, &reply)) {
-            *why += ", also right after a new `login`";
+            *why += ", also right after a new `login`, whose user or password may be wrong";
         } else if has_session {
             progress.run.note("the application forgot a login, which was made again".to_string());
         }
