@@ -248,7 +248,8 @@ fn why_idle(run: &Recorded) -> String {
         }
         (None, None) => {
             "check that the application reads these inputs and writes this output, and \
-                         give a slow one `ready`, or a longer `drain_within`"
+                         give a slow one `ready`, or a longer `drain_within`; if it must end empty, \
+                         write `rows = []`"
                 .to_string()
         }
     };
