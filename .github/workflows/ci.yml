@@ -18,7 +18,7 @@ concurrency:
 env:
   CARGO_TERM_COLOR: always
   # Lints differ between toolchains, so a newer one may need changes in the code.
-  RUST: "1.95.0"
+  RUST: "1.100.1"
 
 jobs:
   all:

@@ -22,7 +22,7 @@ jobs:
     runs-on: ${{ matrix.runner }}
     # The program needs a glibc nearly as new as the one that it is built with. That of Debian 12 is
     # older than the runner's, and gives the requirement that docs/install.md states.
-    container: rust:1.95.0-bookworm
+    container: rust:1.100.1-bookworm
     timeout-minutes: 45
     steps:
       - uses: actions/checkout@v4

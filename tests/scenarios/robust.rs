@@ -22,7 +22,7 @@ mod wide {
     fn a_scenario_changed_anywhere_is_an_answer() {
         let bytes = FULL.as_bytes();
         for at in 0..bytes.len() {
-            for new in [b'"', b'{', b'9', b'.', b'\n', b'z'] {
+            for new in *b"\"{9.\nz" {
                 let mut changed = bytes.to_vec();
                 changed[at] = new;
                 let _ = read(&String::from_utf8_lossy(&changed));

@@ -37,7 +37,7 @@ inputs:
   program:
     description: >
       The path or name of an existing program. By default, aftermath is built from the action's own
-      checkout, which needs Rust 1.88 or later.
+      checkout, which needs Rust 1.100 or later.
     default: ""
 
 outputs:

@@ -178,7 +178,7 @@ fn map(children: &[Rc<Node>]) -> Value {
     let mut fields = Vec::new();
     let mut keys = BTreeSet::new();
     let mut merged = Vec::new();
-    for pair in children.chunks_exact(2) {
+    for pair in children.as_chunks::<2>().0 {
         let node = &pair[1];
         match &pair[0].value {
             Value::Text(key) if key == "<<" => {

@@ -479,7 +479,7 @@ impl From<FaultConfig> for FaultKeys {
         own.values_mut().filter(|value| **value == "0ns").for_each(|value| *value = "0ms".into());
         let what: Map<_, _> = table(place).into_iter().chain(own).collect();
         let what = Map::from_iter([(entry.name.to_string(), Value::Object(what))]);
-        let at = Some(fault.at).filter(|_| !fault.settings.effect().starts_with_run());
+        let at = (!fault.settings.effect().starts_with_run()).then_some(fault.at);
         let optional = fault.is_optional.then_some(true);
         FaultKeys { what, at, lasts: fault.for_ns.map(Time), draws: fault.draws, optional }
     }

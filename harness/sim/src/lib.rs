@@ -43,6 +43,9 @@ mod explored;
 mod results;
 mod scenario;
 
+// The dependency switches the sockets and files of the service under test to the simulation.
+use aftermath_net as _;
+
 pub use aftermath_core::claims::Claims as Guarantee;
 pub use aftermath_core::{OptionDoc, OptionKind, Options, Registry, ServiceEntry};
 pub use aftermath_record::record::{Record, Status};

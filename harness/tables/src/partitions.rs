@@ -20,7 +20,7 @@ pub fn unescaped(text: &str) -> String {
         let hex = part.get(..2).filter(|hex| !hex.starts_with('+'));
         match hex.and_then(|hex| u8::from_str_radix(hex, 16).ok()) {
             Some(byte) => bytes.extend([byte].into_iter().chain(part.bytes().skip(2))),
-            None => bytes.extend([b'%'].into_iter().chain(part.bytes())),
+            None => bytes.extend("%".bytes().chain(part.bytes())),
         }
     }
     String::from_utf8(bytes).unwrap_or_else(|_| text.to_string())

@@ -33,28 +33,34 @@ macro_rules! index {
 
 index!(
     /// A vertex of the dataflow: a source, an operator or a sink.
-    OperatorId, "op"
+    OperatorId,
+    "op"
 );
 index!(
     /// One parallel instance of an operator. Its replicas are nodes.
-    InstanceId, "i"
+    InstanceId,
+    "i"
 );
 index!(
     /// One process on one machine: (operator, instance, replica).
-    NodeId, "n"
+    NodeId,
+    "n"
 );
 index!(
     /// A connection of the dataflow between two operators.
-    EdgeId, "e"
+    EdgeId,
+    "e"
 );
 index!(
     /// A connection from one sender instance to one receiver instance along an edge. Its items stay
     /// in order and are retained together.
-    ChannelId, "c"
+    ChannelId,
+    "c"
 );
 index!(
     /// A path of instances from a source: tuples of one stream keep their source's order.
-    StreamId, "s"
+    StreamId,
+    "s"
 );
 
 impl InstanceId {

@@ -38,8 +38,9 @@ fn record(number: i64) -> Vec<u8> {
 async fn recover(host: &Host, variant: &str) -> io::Result<(File, Vec<i64>)> {
     let mut file = OpenOptions::new().create(true).append(true).open("/log").await?;
     let bytes = fs::read("/log").await?;
-    let number = |bytes: &[u8]| i64::from_be_bytes(bytes[..8].try_into().unwrap());
-    let whole = bytes.chunks_exact(SIZE).take_while(|bytes| **bytes == record(number(bytes)));
+    let number = |bytes: &[u8; SIZE]| i64::from_be_bytes(bytes[..8].try_into().unwrap());
+    let (records, _) = bytes.as_chunks();
+    let whole = records.iter().take_while(|bytes| record(number(bytes)) == **bytes);
     let numbers = Vec::from_iter(whole.map(number));
     let valid = SIZE * numbers.len();
     if valid < bytes.len() {

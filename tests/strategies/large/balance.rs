@@ -165,10 +165,10 @@ fn sampled_keys(text: &str) -> Vec<u32> {
 fn the_keys_of_an_instance_are_still_drawn_at_random() {
     // Of 1,000 keys, 1,000 random tuples have 1 - 1/e, and their 499,500 pairs match once in 1,000.
     let keys = sampled_keys(&COUNT.text(85, 10_000));
-    let windows: Vec<&[u32]> = keys.chunks_exact(1_000).collect();
+    let (windows, _) = keys.as_chunks::<1_000>();
     let mut different = 0;
     let mut matches = 0;
-    for window in &windows {
+    for window in windows {
         different += window.iter().collect::<BTreeSet<_>>().len();
         for (index, key) in window.iter().enumerate() {
             matches += window[..index].iter().filter(|other| *other == key).count();
@@ -184,7 +184,7 @@ fn key_groups_that_do_not_divide_evenly_keep_their_skew() {
     let rescale = "parallelism.slow = 3
         rescale = { operator = 'slow', to = 5, groups = 5, at = '200s' }";
     let keys = sampled_keys(&COUNT.text(50, 10_000).replace("parallelism.slow = 16", rescale));
-    for period in keys.chunks_exact(100) {
+    for period in keys.as_chunks::<100>().0 {
         let of_third = period.iter().filter(|key| partition(**key, 5) == 4).count();
         assert!(of_third.abs_diff(20) <= 2, "{of_third}");
     }

@@ -150,8 +150,9 @@ pub(super) fn large_records(system: &mut System, buggy: bool) {
         let mut log = fs::OpenOptions::new().create(true).append(true).open("log").await?;
         sync(".").await?;
         let bytes = fs::read("log").await?;
-        let is_whole = |bytes: &&[u8]| bytes.ends_with(b"\n") && !bytes.contains(&0);
-        let mut records = Vec::from_iter(bytes.chunks_exact(RECORD_BYTES).take_while(is_whole));
+        let is_whole = |bytes: &[u8; RECORD_BYTES]| bytes.ends_with(b"\n") && !bytes.contains(&0);
+        let (records, _) = bytes.as_chunks();
+        let mut records = Vec::from_iter(records.iter().copied().take_while(is_whole));
         if buggy && records.len() * RECORD_BYTES != bytes.len() {
             records.clear();
         }

@@ -25,7 +25,7 @@ pub(super) fn read(text: &str, pairing: &mut Pairing) -> Result<(), ReadError> {
             (Some('{'), _) => {
                 let mut fields = parser.entries(0)?;
                 let event = Event::new(line, |name| {
-                    let mut entries = fields.chunks_exact_mut(2);
+                    let mut entries = fields.as_chunks_mut::<2>().0.iter_mut();
                     let entry = entries.find(|entry| entry[0].as_text() == Some(name))?;
                     Some(std::mem::take(&mut entry[1]))
                 })?;

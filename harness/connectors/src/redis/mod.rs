@@ -130,8 +130,8 @@ fn entry_fields(body: &str) -> Command {
 fn entry_row(entry: &Reply) -> Row {
     let mut row = Row::new();
     if let [_id, fields] = entry.items() {
-        for pair in fields.items().chunks_exact(2) {
-            rows::add_cell(&mut row, &pair[0].text(), pair[1].text());
+        for [name, value] in fields.items().as_chunks().0 {
+            rows::add_cell(&mut row, &name.text(), value.text());
         }
     }
     row

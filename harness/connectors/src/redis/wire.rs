@@ -67,8 +67,9 @@ impl Reply {
 
     /// The value after a name, in an array of names and values.
     pub fn field(&self, name: &str) -> &Reply {
-        let pair = self.items().chunks_exact(2).find(|pair| pair[0].bytes() == name.as_bytes());
-        pair.map_or(&Reply::Nil, |pair| &pair[1])
+        let (pairs, _) = self.items().as_chunks();
+        let pair = pairs.iter().find(|[key, _]| key.bytes() == name.as_bytes());
+        pair.map_or(&Reply::Nil, |[_, value]| value)
     }
 }
 

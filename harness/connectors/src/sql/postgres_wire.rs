@@ -89,7 +89,7 @@ pub fn server_error(fields: &[u8], statements: &str) -> SendError {
         let line_ends = statements.chars().take(position).filter(|letter| *letter == '\n').count();
         text.push_str(&format!(" on line {}", line_ends + 1));
     }
-    for addition in [b'D', b'H'].into_iter().filter_map(|tag| error_field(fields, tag)) {
+    for addition in "DH".bytes().filter_map(|tag| error_field(fields, tag)) {
         text.push_str(&format!(". {}", addition.trim_end_matches('.')));
     }
     if error_field(fields, b'C').is_some_and(|sqlstate| blames_statement(&sqlstate)) {

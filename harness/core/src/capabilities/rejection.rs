@@ -117,7 +117,7 @@ impl Capabilities {
         } else {
             // Deterministic clusters have all that those in real time have.
             let is_their_own = !Capabilities::CLUSTERS.supports(feature);
-            let deterministic = Some(Capabilities::DETERMINISTIC_CLUSTERS).filter(|_| is_their_own);
+            let deterministic = is_their_own.then_some(Capabilities::DETERMINISTIC_CLUSTERS);
             let all = Capabilities::BUILT_IN.into_iter().chain(deterministic);
             let backends = all.filter(|backend| backend.supports(feature));
             ("backends", backends.map(|backend| backend.name.to_string()).collect())

@@ -159,8 +159,8 @@ fn open(tracee: Tracee) -> io::Result<(File, u64)> {
 /// A value of the auxiliary vector of a process.
 pub(super) fn auxiliary(tracee: Tracee, key: usize) -> io::Result<u64> {
     let vector = fs::read(tracee.file("auxv"))?;
-    let mut pairs = vector.chunks_exact(16);
-    let pair = pairs.find(|pair| number(pair, 0, 8) == Some(key));
+    let (pairs, _) = vector.as_chunks::<16>();
+    let pair = pairs.iter().find(|pair| number(*pair, 0, 8) == Some(key));
     // The vector of a process that is exiting is empty.
     Ok(pair.and_then(|pair| number(pair, 8, 8)).ok_or(io::ErrorKind::NotFound)? as u64)
 }

@@ -275,7 +275,7 @@ impl Collector<'_> {
         if self.call.number == SYS_recvmsg {
             return;
         }
-        for vector in vectors.chunks_exact(size_of::<iovec>()) {
+        for vector in vectors.as_chunks::<{ size_of::<iovec>() }>().0 {
             self.add_bytes(word(vector, 0), word(vector, offset_of!(iovec, iov_len)) as usize);
         }
     }

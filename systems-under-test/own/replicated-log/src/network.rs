@@ -54,6 +54,7 @@ impl Peer {
         Ok(answer)
     }
 
+    #[expect(clippy::result_large_err, reason = "the traits of openraft prescribe this error")]
     async fn call<T: DeserializeOwned, E: std::error::Error + DeserializeOwned + 'static>(
         &mut self,
         ask: Ask,

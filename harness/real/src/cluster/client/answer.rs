@@ -49,7 +49,7 @@ impl Answers {
         }
         // Escapes make a text longer when the history is written.
         let bytes = value.memory_bytes().max(line.len()) as u64;
-        let left = self.0.fetch_update(SeqCst, SeqCst, |left| left.checked_sub(bytes));
+        let left = self.0.try_update(SeqCst, SeqCst, |left| left.checked_sub(bytes));
         left.map_err(|_| explain(JsonError::TooLarge))?;
         let outcome = match kind.as_text() {
             Some("ok") => Outcome::Ok(value),
