@@ -50,7 +50,7 @@ impl Needs {
         let mut needs = Needs::known().clone();
         change(&mut needs);
         if needs != *Needs::known() {
-            let needs = postcard::to_allocvec(&needs).expect("plain values can be written");
+            let needs = postcard::to_vec(&needs).expect("plain values can be written");
             let written =
                 aftermath_interpose::unsimulated(|| exit::write_out(&[REPEAT, &needs].concat()));
             aftermath_interpose::end_program(written.is_err().into());

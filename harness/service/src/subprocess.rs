@@ -280,7 +280,7 @@ impl Way {
         };
         // It holds the other end of the socket.
         drop(command);
-        let plan = postcard::to_allocvec(&(needs, (&self.options, wanted, request)))
+        let plan = postcard::to_vec(&(needs, (&self.options, wanted, request)))
             .expect("plain values can be written");
         // Beside reading, since the process may print before it reads.
         thread::scope(|scope| {
@@ -334,7 +334,7 @@ fn check_unique(
 /// Tells the process that asked for a run how it went, and ends.
 pub(crate) fn answer<T: Transferable>(seen: &Result<T, RunError>) -> ! {
     let lack = seen.as_ref().ok().and_then(T::lack);
-    let seen = postcard::to_allocvec(&(globals::are_shared_by_default(), seen, lack))
+    let seen = postcard::to_vec(&(globals::are_shared_by_default(), seen, lack))
         .expect("plain values can be written");
     let told = exit::write_out(&[ANSWER, &seen].concat());
     // After an aborted run, the exit handlers would meet the globals of a host.

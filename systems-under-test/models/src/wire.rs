@@ -7,7 +7,7 @@ use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 
 /// The bytes of a message, such as for a datagram.
 pub fn encode(message: &impl Serialize) -> Vec<u8> {
-    postcard::to_allocvec(message).expect("plain values can be encoded")
+    postcard::to_vec(message).expect("plain values can be encoded")
 }
 
 /// The message in these bytes.

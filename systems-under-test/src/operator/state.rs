@@ -61,8 +61,7 @@ pub struct StateWriter {
 impl StateWriter {
     /// Appends a value that holds `entries` keyed entries.
     pub fn write<T: Serialize + ?Sized>(&mut self, value: &T, entries: usize) {
-        let bytes = postcard::to_extend(value, std::mem::take(&mut self.bytes));
-        self.bytes = bytes.expect("plain data always encodes");
+        postcard::to_extend(value, &mut self.bytes).expect("plain data always encodes");
         self.entries += entries;
     }
 }

@@ -264,7 +264,7 @@ mod tests {
                 assert_eq!(table.update(key, |old| old.unwrap_or(0) + 1), *count);
                 assert_eq!((table.get(key), table.len()), (map.get(&key).copied(), map.len()));
                 if step % 700 == 0 {
-                    assert_eq!(postcard::to_allocvec(&table), postcard::to_allocvec(&map));
+                    assert_eq!(postcard::to_vec(&table), postcard::to_vec(&map));
                     assert!(table.drain().eq(std::mem::take(&mut map)));
                 }
             }

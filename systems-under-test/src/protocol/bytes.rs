@@ -16,8 +16,9 @@ impl Bytes {
 
     /// Encodes a value; decode with [`decode`].
     pub fn encode<T: Serialize>(value: &T) -> Bytes {
-        let bytes = postcard::to_extend(value, Vec::with_capacity(Bytes::ENCODER_ROOM));
-        Bytes(bytes.expect("plain data always encodes").into())
+        let mut bytes = Vec::with_capacity(Bytes::ENCODER_ROOM);
+        postcard::to_extend(value, &mut bytes).expect("plain data always encodes");
+        Bytes(bytes.into())
     }
 }
 

@@ -5,10 +5,8 @@
 
 use crate::rows::text_of;
 use aftermath_core::application::Row;
-use mail_parser::decoders::base64::base64_decode;
-use mail_parser::decoders::charsets::map::charset_decoder;
-use mail_parser::parsers::MessageStream;
-use mail_parser::{MessageParser, MessagePart, MimeHeaders};
+use mail_parser::decoders::charsets::charset_decoder;
+use mail_parser::{Encoding, HeaderForm, Message, MessageParser, MessagePart, PartFlags};
 
 /// The headers that become columns, each with the name of its column.
 const HEADERS: [(&str, &str); 4] =
@@ -25,22 +23,28 @@ struct Contents {
 /// the mail end with a line feed alone.
 pub fn columns(mail: &[u8], sender: &str) -> Row {
     let mail = with_ends_of_headers(mail, &[]);
-    let boundaries: Vec<String> = parts(&mail).iter().filter_map(boundary_line).collect();
+    let boundaries: Vec<String> = parse(&mail).root().parts().filter_map(boundary_line).collect();
     let mail = with_ends_of_headers(&mail, &boundaries);
     let outline = without_false_boundaries(&mail, &boundaries);
-    let parts = parts(&outline);
+    let message = parse(&outline);
+    let whole = message.root().root_part();
 
     let mut row = Row::from([("from".to_string(), sender.to_string())]);
     for (name, column) in HEADERS {
-        let mut headers = parts.iter().take(1).flat_map(|whole| &whole.headers);
-        if let Some(header) = headers.find(|header| header.name().eq_ignore_ascii_case(name)) {
-            let value = between(&mail, header.offset_start, header.offset_end);
+        let mut headers = whole.headers().iter();
+        if let Some(header) = headers.find(|header| header.raw_name().eq_ignore_ascii_case(name)) {
+            let value = between(&mail, header.offset_start(), header.offset_end());
             row.insert(column.to_string(), header_text(value));
         }
     }
     let mut contents = Contents::default();
-    for part in parts.iter().filter(|part| !part.is_multipart()) {
-        contents.add(part, between(&mail, part.offset_body, part.offset_end));
+    if message.root().parts().any(is_beyond_limits) {
+        // The parser has skipped something, in which two mails might differ.
+        contents.texts.push(text_of(mail.trim_ascii_end()));
+    } else {
+        for part in message.root().parts().filter(|part| part.children().next().is_none()) {
+            contents.add(part, between(&mail, part.offset_body(), part.offset_end()));
+        }
     }
     if contents.texts.is_empty() {
         contents.texts = std::mem::take(&mut contents.html);
@@ -55,16 +59,22 @@ pub fn columns(mail: &[u8], sender: &str) -> Row {
     row
 }
 
-/// The mail itself, and then its parts at all depths.
-fn parts(mail: &[u8]) -> Vec<MessagePart<'_>> {
-    MessageParser::new().parse(mail).map(|message| message.parts).unwrap_or_default()
+fn parse(mail: &[u8]) -> Message<'_> {
+    MessageParser::new().parse(mail).unwrap_or_default()
+}
+
+/// Whether the part has more parts, levels or headers than the parser reads.
+fn is_beyond_limits(part: MessagePart) -> bool {
+    [PartFlags::LIMIT_REACHED, PartFlags::NESTING_LIMIT, PartFlags::HEADER_LIMIT]
+        .into_iter()
+        .any(|limit| part.flags().contains(limit))
 }
 
 fn between(mail: &[u8], start: u32, end: u32) -> &[u8] {
     mail.get(start as usize..end as usize).unwrap_or_default()
 }
 
-fn boundary_line(part: &MessagePart) -> Option<String> {
+fn boundary_line(part: MessagePart) -> Option<String> {
     Some(format!("--{}", part.content_type()?.attribute("boundary")?))
 }
 
@@ -117,21 +127,21 @@ fn without_false_boundaries(mail: &[u8], boundaries: &[String]) -> Vec<u8> {
 fn header_text(value: &[u8]) -> String {
     let written = text_of(value).split_whitespace().collect::<Vec<_>>().join(" ");
     let line = format!("{written}\n");
-    match MessageStream::new(line.as_bytes()).parse_unstructured().as_text() {
+    match HeaderForm::Text.parse(line.as_bytes()).value().as_text() {
         Some(text) if text.contains(char::REPLACEMENT_CHARACTER) => written,
         text => text.unwrap_or_default().to_string(),
     }
 }
 
 impl Contents {
-    fn add(&mut self, part: &MessagePart, body: &[u8]) {
+    fn add(&mut self, part: MessagePart, body: &[u8]) {
         let kind = match part.content_type().map(|kind| (kind.ctype(), kind.subtype())) {
             // A part that only claims to have parts is shown as it is.
             None | Some(("multipart", _)) => "text/plain".to_string(),
             Some((kind, Some(subtype))) => format!("{kind}/{subtype}"),
             Some((kind, None)) => kind.to_string(),
         };
-        let bytes = transfer_decoded(part, body).unwrap_or_else(|| body.to_vec());
+        let bytes = transfer_decoded(part, body);
         let is_attached = part.content_disposition().is_some_and(|it| it.is_attachment());
         let list = match kind.as_str() {
             "text/plain" if !is_attached => &mut self.texts,
@@ -148,23 +158,23 @@ impl Contents {
     }
 }
 
-/// The bytes of a body in base64 or quoted-printable; `None` for any other, and for a malformed one.
-fn transfer_decoded(part: &MessagePart, body: &[u8]) -> Option<Vec<u8>> {
-    match part.content_transfer_encoding()?.to_ascii_lowercase().as_str() {
-        "base64" => base64_decode(body),
-        "quoted-printable" => {
-            // The line feed before a boundary is not in the body, but may belong to a soft break.
-            let lines = [body, b"\n"].concat();
-            let (end, bytes) = MessageStream::new(&lines).decode_quoted_printable_mime(b"");
-            (end != usize::MAX).then(|| bytes.into_owned())
+/// The bytes of a body without its base64 or quoted-printable. What is malformed stays as it is.
+fn transfer_decoded(part: MessagePart, body: &[u8]) -> Vec<u8> {
+    match part.encoding() {
+        // The line feed before a boundary is not in the body, but may belong to a soft break.
+        Encoding::QuotedPrintable => {
+            Encoding::QuotedPrintable.decode(&[body, b"\n"].concat()).into_owned()
         }
-        _ => None,
+        encoding => match encoding.decode_checked(body) {
+            (bytes, false) => bytes.into_owned(),
+            (_, true) => body.to_vec(),
+        },
     }
 }
 
 /// The text of a body. The parser's own text replaces all bytes that it cannot decode by the same
 /// character, so two different mails could become equal. Here they are written like `\xe9`.
-fn body_text(part: &MessagePart, bytes: &[u8]) -> String {
+fn body_text(part: MessagePart, bytes: &[u8]) -> String {
     let charset = part.content_type().and_then(|kind| kind.attribute("charset"));
     // Programs that declare ASCII often send UTF-8.
     let charset = charset.filter(|name| !name.to_ascii_lowercase().ends_with("ascii"));

@@ -226,7 +226,7 @@ fn run(connection: &Connection, statements: &str) -> rusqlite::Result<Vec<Table>
     let mut tables = Vec::new();
     let mut batch = Batch::new(connection, statements);
     while let Some(mut statement) = batch.next()? {
-        let columns: Vec<String> = statement.column_names().into_iter().map(String::from).collect();
+        let columns: Vec<String> = statement.column_names().map(String::from).collect();
         let mut records = Vec::new();
         let mut results = statement.query([])?;
         while let Some(result) = results.next()? {

@@ -79,6 +79,7 @@ fn a_text_is_read_in_its_character_set() {
     assert_eq!(in_charset("windows-1252", "5 =80"), "body=5 €");
     assert_eq!(in_charset("KOI8-R", "=C4=C1"), "body=да");
     assert_eq!(in_charset("shift_jis", "=93=FA=96{"), "body=日本");
+    assert_eq!(in_charset("utf-8", "a=\nb =ZZ Zo=C3=AB"), "body=ab =ZZ Zoë");
     assert_eq!(in_charset("us-ascii", "Zo=C3=AB"), "body=Zoë");
     assert_eq!(columns("Subject: =?iso-8859-2?q?=A3=F3d=BC?=\n\n"), "body= subject=Łódź");
 }
@@ -101,6 +102,16 @@ fn text_that_follows_no_empty_line_is_not_lost() {
     assert_eq!(columns(&format!("{head}--b\none\n--b\ntwo\n--b--\n")), "body=one\ntwo");
     assert_eq!(columns(&format!("{head}--b\n\nnot closed\n")), "body=not closed");
     assert_eq!(columns(&format!("{head}no part\n")), "body=no part");
+}
+
+#[test]
+fn text_beyond_the_limits_of_the_parser_is_not_lost() {
+    let level =
+        |depth| format!("Content-Type: multipart/mixed; boundary=b{depth}x\n\n--b{depth}x\n");
+    let deep: String = (0..70).map(level).collect();
+    assert!(columns(&format!("{deep}\ninnermost\n")).ends_with("innermost"));
+    let long = "X: y\n".repeat(70_000);
+    assert!(columns(&format!("{long}Subject: last\n\ntext\n")).contains("last"));
 }
 
 #[test]

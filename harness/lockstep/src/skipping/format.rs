@@ -167,7 +167,7 @@ impl RecordingFile {
     }
 
     pub fn write_index(&mut self, events: &[Event], state: &EndState) -> io::Result<()> {
-        let index = postcard::to_allocvec(&(events, state)).map_err(io::Error::other)?;
+        let index = postcard::to_vec(&(events, state)).map_err(io::Error::other)?;
         let offset = self.append(&index)?;
         self.append(&offset.to_ne_bytes()).map(drop)
     }

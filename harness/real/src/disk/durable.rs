@@ -192,6 +192,6 @@ fn read<T: DeserializeOwned>(path: &Path) -> io::Result<Option<T>> {
 /// Replaces a file of the store in one step, because its writer may be killed at any time.
 fn write(path: &Path, value: &impl Serialize) -> io::Result<()> {
     let draft = path.with_extension("new");
-    fs::write(&draft, postcard::to_allocvec(value).map_err(io::Error::other)?)?;
+    fs::write(&draft, postcard::to_vec(value).map_err(io::Error::other)?)?;
     fs::rename(draft, path)
 }

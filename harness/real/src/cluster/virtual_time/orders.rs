@@ -93,7 +93,7 @@ pub fn watches_points(spec: &ClusterSpec, plan: &WorkloadPlan) -> bool {
 
 impl Order {
     pub fn give(&self) -> u64 {
-        let message = postcard::to_allocvec(self).expect("an order is plain data");
+        let message = postcard::to_vec(self).expect("an order is plain data");
         aftermath_interpose::trace::ask(&message).expect("the simulator ends the run at an error")
     }
 }

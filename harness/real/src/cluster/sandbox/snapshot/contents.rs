@@ -62,6 +62,7 @@ pub fn start_offset_ns(spec: &ClusterSpec, makes_snapshot: bool) -> i64 {
 
 /// Whether a folder has a pipe, a socket or a hard link, none of which a copy keeps.
 pub fn has_special_file(folder: &str) -> bool {
-    let mut files = WalkDir::new(folder).into_iter().flatten().flat_map(|entry| entry.metadata());
+    let entries = WalkDir::new(folder).into_iter().flatten();
+    let mut files = entries.flat_map(|entry| fs::symlink_metadata(entry.path()));
     files.any(|it| if it.is_file() { it.nlink() > 1 } else { !it.is_dir() && !it.is_symlink() })
 }
