@@ -31,7 +31,11 @@ jobs:
       - run: rustup default "$RUST"
       # Clusters run in user namespaces, which Ubuntu restricts through AppArmor.
       - run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
-      # For cargo-deny, actionlint and the oldest supported Rust.
+      - uses: actions/setup-python@v6
+        with: { python-version-file: .python-version }
+      - uses: actions/setup-node@v6
+        with: { node-version: 26 }
+      # For cargo-deny and actionlint.
       - uses: mamba-org/setup-micromamba@v2
       - run: .ci/run
 
@@ -68,6 +72,19 @@ jobs:
       - run: rustup toolchain install "$RUST" --profile minimal --component clippy --no-self-update
       - run: rustup default "$RUST"
       - run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
+      # The last version is the default. Some examples name the others in their .python-version.
+      - uses: actions/setup-python@v6
+        with:
+          python-version: |
+            3.11
+            3.14
+            3.15
+      - uses: actions/setup-node@v6
+        with: { node-version: 26 }
+      - uses: actions/setup-go@v6
+        with: { go-version: "1.27", cache: false }
+      - uses: actions/setup-java@v5
+        with: { distribution: temurin, java-version: 25 }
       # For the recipes of MySQL, OpenSearch and Kubernetes.
       - uses: mamba-org/setup-micromamba@v2
       # Some steps install packages, and one changes to another user.
