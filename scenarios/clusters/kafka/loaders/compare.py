@@ -77,7 +77,7 @@ def libraries(profile: str, version: str) -> str:
         command += ["--activate-profiles", profile, f"-Dengine.version={version}"]
         command += [f"-Dmaven.repo.local={TOOLS}/maven", f"-DoutputDirectory={folder}/lib"]
         command += ["-DincludeScope=runtime"]
-        command += ["org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy-dependencies"]
+        command += ["org.apache.maven.plugins:maven-dependency-plugin:3.11.0:copy-dependencies"]
         subprocess.run(command, check=True)
         shutil.copy(pom, copy)
     return f"{folder}/lib/*"
