@@ -9,6 +9,7 @@ import struct
 import threading
 
 APPEND = os.O_WRONLY | os.O_CREAT | os.O_APPEND
+RWF_DSYNC = 2
 
 
 def line(value):
@@ -57,6 +58,13 @@ def syncfs_of_memory():
     return log(lambda _: ctypes.CDLL(None).syncfs(memory))
 
 
+def write_with_dsync(fd, data):
+    """A Python that was built for an old C library has no flags in os.pwritev."""
+    vector = struct.pack("PN", ctypes.cast(data, ctypes.c_void_p).value, len(data))
+    written = ctypes.CDLL(None).pwritev2(fd, vector, 1, ctypes.c_long(0), RWF_DSYNC)
+    assert written == len(data)
+
+
 def synchronous_writes():
     """Each value gets a file, whose name only the commit for its write makes durable."""
 
@@ -68,7 +76,7 @@ def synchronous_writes():
         if flags:
             os.write(fd, line(value))
         else:
-            os.pwritev(fd, [line(value)], 0, os.RWF_DSYNC)
+            write_with_dsync(fd, line(value))
         os.close(fd)
         os.close(first)
 
