@@ -44,7 +44,7 @@ impl Identity {
     fn generate() -> Identity {
         let generated = rcgen::generate_simple_self_signed(["counter".to_owned()]).unwrap();
         let certificate = generated.cert.der().clone();
-        Identity { certificate, key: generated.key_pair.serialize_der() }
+        Identity { certificate, key: generated.signing_key.serialize_der() }
     }
 
     fn acceptor(self) -> TlsAcceptor {

@@ -16,9 +16,10 @@ fn full_disk_tears_a_record() {
         record(number).repeat(SIZE / 16)
     }
     fn read() -> io::Result<Vec<i64>> {
-        let number = |r: &[u8]| i64::from_be_bytes(r[..8].try_into().unwrap());
+        let number = |r: &[u8; SIZE]| i64::from_be_bytes(r[..8].try_into().unwrap());
         let bytes = fs::read("/numbers")?;
-        Ok(bytes.chunks_exact(SIZE).take_while(|r| **r == big(number(r))).map(number).collect())
+        let (records, _) = bytes.as_chunks();
+        Ok(records.iter().take_while(|r| big(number(r)) == **r).map(number).collect())
     }
     async fn main(buggy: bool) -> R {
         let mut file = File::options().create(true).append(true).open("/numbers")?;

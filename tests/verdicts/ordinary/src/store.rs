@@ -99,8 +99,9 @@ pub fn record(number: i64) -> Vec<u8> {
 }
 
 pub fn parse(bytes: &[u8]) -> Vec<i64> {
-    let number = |r: &[u8]| i64::from_be_bytes(r[..8].try_into().unwrap());
-    bytes.chunks_exact(16).take_while(|r| **r == record(number(r))).map(number).collect()
+    let number = |r: &[u8; 16]| i64::from_be_bytes(r[..8].try_into().unwrap());
+    let (records, _) = bytes.as_chunks();
+    records.iter().take_while(|r| record(number(r)) == **r).map(number).collect()
 }
 
 impl Log {
