@@ -3,10 +3,10 @@
 import json
 import os
 import resource
-import select
 import shutil
 import signal
 import subprocess
+import time
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -73,13 +73,13 @@ def wait_within(pid: int, cpu_seconds: int) -> tuple[int, resource.struct_rusage
 
     aftermath's own `--cpu-limit` would not do: it exists only for sweeps, and ends no run.
     """
-    handle = os.pidfd_open(pid)
-    while not select.select([handle], [], [], 1)[0]:
+    while True:
+        ended, status, usage = os.wait4(pid, os.WNOHANG)
+        if ended:
+            return status, usage
         if cpu_of_tree(pid) > cpu_seconds:
             os.kill(pid, signal.SIGKILL)
-    os.close(handle)
-    _, status, usage = os.wait4(pid, 0)
-    return status, usage
+        time.sleep(0.1)
 
 
 def cpu_of_tree(pid: int) -> float:
