@@ -53,9 +53,13 @@ fn for_thread(name: Option<&str>) -> Vec<OsString> {
     }
 }
 
-/// Cargo runs tests from the folder `deps`, and programs from elsewhere.
+/// Cargo runs tests under a name that ends with a hash, and programs under their own. The folder of
+/// the tests depends on the version of Cargo.
 fn is_test_program() -> bool {
-    env::current_exe().is_ok_and(|path| path.parent().is_some_and(|dir| dir.ends_with("deps")))
+    let program = env::current_exe().unwrap_or_default();
+    let name = program.file_name().unwrap_or_default().to_string_lossy();
+    let is_hash = |text: &str| text.len() == 16 && text.chars().all(|c| c.is_ascii_hexdigit());
+    name.rsplit_once('-').is_some_and(|(_, end)| is_hash(end))
 }
 
 /// The name of the thread that drives the current runtime, if that has no workers.
@@ -95,4 +99,12 @@ fn is_listed(test: &str) -> bool {
     let Some(program) = env::current_exe().ok().filter(|_| is_test_program()) else { return false };
     let list = std::process::Command::new(program).args(["--list", "--exact", test]).output();
     list.is_ok_and(|list| list.stdout.starts_with(format!("{test}: ").as_bytes()))
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn the_tests_that_this_cargo_builds_are_recognised() {
+        assert!(super::is_test_program());
+    }
 }
