@@ -5,11 +5,11 @@ use std::process::Command;
 
 /// The exit code of a command of `mine`, and the text that it printed.
 fn mine(arguments: &[&str]) -> (Option<i32>, String) {
-    // Cargo builds examples beside the folder of the tests.
+    // Cargo builds examples in a folder beside one that contains the tests.
     let test = std::env::current_exe().expect("a test is a program");
-    let target = test.parent().and_then(Path::parent).expect("it lies in a folder of the target");
-    let mut program = Command::new(target.join("examples/mine"));
-    let ran = program.args(arguments).output().expect("cargo has built the example");
+    let example = test.ancestors().map(|it| it.join("examples/mine")).find(|it| it.is_file());
+    let mut program = Command::new(example.expect("cargo has built the example"));
+    let ran = program.args(arguments).output().expect("the example can be started");
     (ran.status.code(), String::from_utf8_lossy(&ran.stdout).into_owned())
 }
 
