@@ -32,7 +32,7 @@ jobs:
       # Clusters run in user namespaces, which Ubuntu restricts through AppArmor.
       - run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
       - uses: actions/setup-python@v6
-        with: { python-version-file: .python-version }
+        with: { python-version: "3.15" }
       - uses: actions/setup-node@v6
         with: { node-version: 26 }
       # For cargo-deny and actionlint.
