@@ -1,7 +1,7 @@
 //! The safe interface behind the file system calls of a simulated run.
 //!
 //! This crate decodes the raw arguments and calls [`Files`]. Errors carry an errno
-//! ([`io::Error::from_raw_os_error`]).
+//! (`from_raw_os_error` of [`io::Error`]).
 
 #[cfg(target_os = "linux")]
 #[doc(hidden)]
