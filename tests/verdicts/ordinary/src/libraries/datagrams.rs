@@ -68,6 +68,9 @@ fn transmit(destination: SocketAddr, contents: &[u8]) -> Transmit<'_> {
 /// Sends three datagrams in one call between two sockets that are bound to `bound`.
 async fn assert_batch_arrives(bound: &str, source: &str, destination: &str) -> R {
     let receiver = Endpoint::bind((bound, 0))?;
+    // With a timestamp, Linux has no room for the ECN bits of a batch in the control buffer of
+    // quinn-udp 0.6. A host declines that option, so it has none to turn off.
+    _ = set_timestamps(&receiver.socket, false);
     let sender = Endpoint::bind((bound, 0))?;
     let from: IpAddr = source.parse()?;
     let to = SocketAddr::new(destination.parse()?, receiver.socket.local_addr()?.port());
@@ -152,8 +155,11 @@ fn a_store_on_quic_sockets() {
 }
 
 fn turn_on_timestamps() -> io::Result<()> {
-    let socket = UdpSocket::bind("0.0.0.0:0")?;
-    let on: libc::c_int = 1;
+    set_timestamps(&UdpSocket::bind("0.0.0.0:0")?, true)
+}
+
+fn set_timestamps(socket: &UdpSocket, on: bool) -> io::Result<()> {
+    let on = libc::c_int::from(on);
     let value = (&raw const on).cast();
     // SAFETY: the value is an int of four bytes, which outlives the call.
     let result = unsafe {
