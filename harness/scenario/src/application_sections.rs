@@ -209,7 +209,7 @@ pub struct RequestTable {
     pub headers: Fields,
     /// Not for a login. Whether this request may always be redirected without effect, or get `errors`
     /// beside some `data`. The last request of a flow may then be refused in any way. An edit that the
-    /// flow later overwrites or deletes is no effect, and neither is a session or a log of requests.
+    /// flow later overwrites or deletes is no effect, and neither is a cookie.
     pub may_be_refused: bool,
 }
 

@@ -260,13 +260,48 @@ mod wide {
             assert!(reasons.contains(&format!("{request} is redirected to /login")), "{reasons}");
         }
 
-        // This request only sets a cookie, but the next one needs it.
-        sweep(&with_flow("lease", &["consent", "private"]), "correct", &AFTER_COMMITS, 0);
+        // This one has no value of its own, and edits the row of the one before it.
+        let edit = with_flow("lease", &["open", "pay"]);
+        edit.edit("app.toml", "pay'", "pay', body = {}");
+        sweep(&edit, "correct", &AFTER_COMMITS, 0);
 
         // The row of this one is deleted by the next.
         let undone = with_flow("declined", &["orders", "cancel"]);
         redirect_after_orders(&undone);
         sweep(&undone, "correct", &AFTER_COMMITS, 0);
+    }
+
+    #[test]
+    #[ignore = "wide"]
+    fn a_cookie_that_a_later_request_needs_is_no_work_of_a_redirected_one() {
+        // The first is turned away, and the second has done its work. They look alike.
+        for paths in [["private", "draft"], ["consent", "private"]] {
+            let project = with_flow("lease", &paths);
+            project.edit("app.toml", "SEEDED = 5", "NEEDS_VISIT = 'yes', LOCATION = '/home'");
+            let reasons = sweep(&project, "correct", &AFTER_COMMITS, 3);
+            assert!(reasons.contains("other-1.1 is redirected to /"), "{reasons}");
+        }
+
+        let intended = with_flow("lease", &["consent", "private"]);
+        intended.edit("app.toml", "consent'", "consent', may_be_refused = true");
+        sweep(&intended, "correct", &AFTER_COMMITS, 0);
+    }
+
+    #[test]
+    #[ignore = "wide"]
+    fn what_a_redirected_request_leaves_behind_is_named_and_not_taken_for_work() {
+        for (variable, output) in [
+            ("COUNTED = 'yes'", "products"),
+            ("AUDIT = 'method'", "audit"),
+            ("AUDIT = 'body'", "audit"),
+            ("REMEMBERED = 'yes'", "sessions"),
+        ] {
+            let project = with_flow("lease", &["private", "orders"]);
+            project.edit("app.toml", "SEEDED = 5", &format!("{variable}, LOCATION = '/home'"));
+            let reasons = sweep(&project, "correct", &AFTER_COMMITS, 3);
+            assert!(reasons.contains("other-1.1 is redirected to /home"), "{reasons}");
+            assert!(reasons.contains(&format!("it changes {output}, so if")), "{reasons}");
+        }
     }
 
     #[test]
@@ -338,7 +373,7 @@ mod wide {
     #[test]
     #[ignore = "wide"]
     fn a_form_may_redirect_to_the_login_page_if_its_text_is_stored() {
-        let input = "[inputs.other]\nhttp = 'POST http://api:8000/comment'\ncount = 1
+        let input = "[inputs.other]\nhttp = 'POST http://api:8000/verbatim'\ncount = 1
             form = { text = 'ann@example.com' }";
         let project = ledger("lease", input);
         project.edit("app.toml", "SEEDED = 5", "LOCATION = '/login?next=/home'");
@@ -356,14 +391,23 @@ mod wide {
 
     #[test]
     #[ignore = "wide"]
-    fn the_row_of_a_working_form_is_not_taken_for_a_session() {
-        // The first gets a cookie, but its row has its text. The second has no text, but gets no cookie.
-        for text in ["Nice post", "7"] {
+    fn a_working_form_holds_if_a_column_has_its_value_or_its_table_has_a_guarantee() {
+        let form = |path: &str, text: &str, lines: &str| {
             let input = format!(
-                "[inputs.other]\nhttp = 'POST http://api:8000/comment'\ncount = 1
-                form = {{ text = '{text}' }}"
+                "[inputs.other]\nhttp = 'POST http://api:8000/{path}'\ncount = 1
+                form = {{ text = '{text}' }}\n{lines}"
             );
-            sweep(&ledger("lease", &input), "correct", &AFTER_COMMITS, 0);
+            ledger("lease", &input)
+        };
+        sweep(&form("verbatim", "Nice post", ""), "correct", &AFTER_COMMITS, 0);
+
+        // These rows have the value only within a longer text, as a session might.
+        let line = "comments.guarantee = \"exactly-once\"";
+        for text in ["Nice post", "7"] {
+            let reasons = sweep(&form("comment", text, ""), "correct", &AFTER_COMMITS, 3);
+            assert!(reasons.contains(line), "{reasons}");
+            let confirmed = form("comment", text, &format!("[discovered]\n{line}"));
+            sweep(&confirmed, "correct", &AFTER_COMMITS, 0);
         }
     }
 

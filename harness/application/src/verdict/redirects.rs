@@ -2,34 +2,35 @@
 //! needs a login.
 //!
 //! A form that works is answered with a redirect too. On the other hand, a framework may set a cookie,
-//! store a session or log a request that it turns away.
+//! store a session, or count and log a request that it turns away. So a request has worked only if it
+//! changes rows that are known to be data:
 //!
-//! | the redirect | shows that the request has worked |
+//! | the redirect | the rows that count |
 //! |---|---|
-//! | tells the client to come back, as `/login?next=/pay` does for `/pay` | never |
-//! | leads to a login page otherwise, as after signing up | if a new row has a text from its body |
-//! | leads elsewhere | if the outputs change by more than a session |
+//! | tells the client to come back, as `/login?next=/pay` does for `/pay` | none |
+//! | leads to a login page otherwise, as after signing up | those with a value that its flow has sent |
+//! | leads elsewhere | those, and all rows of an output that is written or has a stated guarantee |
 //!
-//! In the last two cases, it has also worked if a later request undoes it, or if the run fails without
-//! it. A log with the paths of the requests never counts.
+//! A run that ends with the request is compared with one that ends before it. What later requests do
+//! with its cookie is therefore not taken for its work.
 
 use super::untested::how_to_allow_refusal;
 use crate::compare::comparison::RunComparison;
-use crate::rows::mentions::InputMentions;
 use aftermath_core::application::{
     Blank, Destination, Message, Row, cells, counted, is_login_page, page,
 };
 use aftermath_core::workload::Recorded;
+use aftermath_record::words::list;
 use percent_encoding::percent_decode_str;
 use serde_json::Value;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 const TELLING_LENGTH_MIN: usize = 3;
 
 /// How often an output has each row, as it is compared.
 type RowCounts = BTreeMap<Row, u64>;
 
-/// Why no run can hold, if an input that should write is always redirected and has no effect. Each
+/// Why no run can hold, if an input that should write is always redirected and shows no work. Each
 /// request of a flow counts as an input.
 pub fn only_redirected(comparison: &RunComparison, number: usize) -> Option<String> {
     let RunComparison { application, expectation, .. } = comparison;
@@ -47,19 +48,43 @@ pub fn only_redirected(comparison: &RunComparison, number: usize) -> Option<Stri
     let locations: Option<Vec<&String>> =
         answered.iter().map(|(_, reply)| cells::redirect_of(reply)).collect();
     let location = *locations?.first()?;
-    let are_turned_away = answered
+    let leads_to_login = is_login_page(location);
+
+    let mut candidates = answered
         .iter()
-        .all(|(message, reply)| asks_to_come_back(&application.messages[*message], reply));
-    let requests = Requests { comparison, messages: &own, lead_to_login: is_login_page(location) };
-    if !are_turned_away && (requests.have_effect() || requests.are_undone_later()) {
-        return None;
+        .filter(|(message, reply)| !asks_to_come_back(&application.messages[*message], reply))
+        .map(|(message, _)| Request { comparison, message: *message, leads_to_login });
+    let mut doubtful = BTreeSet::new();
+    // Each costs reference runs, so the first and the last stand for all.
+    for request in [candidates.next(), candidates.next_back()].into_iter().flatten() {
+        for change in request.changes() {
+            if request.is_work(&change) {
+                return None;
+            }
+            if change.before != change.after && !leads_to_login {
+                doubtful.insert(change.output);
+            }
+        }
     }
-    let remedy = if requests.lead_to_login { "give its input a `login`" } else { "correct it" };
+    let remedy = if leads_to_login { "give its input a `login`" } else { "correct it" };
     Some(format!(
         "even without a fault, {} is redirected to {location}, and no output shows that it has \
-         worked; {remedy}, or {}",
+         worked; {remedy}, or {}{}",
         first.id,
-        how_to_allow_refusal(application, first)
+        how_to_allow_refusal(application, first),
+        how_to_confirm_work(comparison, &doubtful).unwrap_or_default()
+    ))
+}
+
+/// The advice for a user who knows that the change of one of these outputs is the work of a request.
+fn how_to_confirm_work(comparison: &RunComparison, changed: &BTreeSet<usize>) -> Option<String> {
+    let outputs = changed.iter().map(|output| &comparison.outputs()[*output]);
+    let names = Vec::from_iter(outputs.filter(|it| it.lacks_guarantee).map(|it| it.name.clone()));
+    let line = format!("{}.guarantee = \"exactly-once\"", names.first()?);
+    Some(format!(
+        "; it changes {}, so if that is its work and no session, counter or log, write a line such \
+         as `{line}` in [discovered]",
+        list(names)
     ))
 }
 
@@ -89,100 +114,88 @@ fn is_address_of(address: &str, request: &Message) -> bool {
     path.starts_with('/') && is_same
 }
 
-/// All messages of one input.
-struct Requests<'a> {
+/// One message that is answered with a redirect.
+struct Request<'a> {
     comparison: &'a RunComparison<'a>,
-    messages: &'a [usize],
-    lead_to_login: bool,
+    message: usize,
+    leads_to_login: bool,
 }
 
-impl Requests<'_> {
-    /// Whether the outputs have other data without them. If that run fails, other inputs depend on them.
-    fn have_effect(&self) -> bool {
+/// The rows of one output in the run that ends before a request, and in the one that ends with it.
+struct Change {
+    output: usize,
+    before: RowCounts,
+    after: RowCounts,
+}
+
+impl Request<'_> {
+    /// One change for each output, or none if a run fails.
+    fn changes(&self) -> Vec<Change> {
+        let before = self.rows_after_first(self.message);
+        let after = self.rows_after_first(self.message + 1);
+        let pairs = before.into_iter().flatten().zip(after.into_iter().flatten());
+        pairs
+            .enumerate()
+            .map(|(output, (before, after))| Change { output, before, after })
+            .collect()
+    }
+
+    fn is_work(&self, change: &Change) -> bool {
+        let before = self.data(change.output, &change.before);
+        let after = self.data(change.output, &change.after);
+        let size = |rows: &RowCounts| rows.values().sum::<u64>();
+        size(&before) != size(&after) || (before != after && self.has_lasting_effect(change.output))
+    }
+
+    /// Whether an output ends with other data without the request. An edit needs that, because the
+    /// reference runs have not shown which values are generated in a row that is deleted later, so any
+    /// two such rows may differ. If the run fails, later requests depend on this one.
+    fn has_lasting_effect(&self, output: usize) -> bool {
         let RunComparison { application, expectation, .. } = self.comparison;
-        let without = if self.messages.len() == application.messages.len() {
-            self.initial_rows()
-        } else {
-            let Ok(run) = self.comparison.run_without(self.messages) else { return true };
-            self.final_rows(&run)
-        };
-        let with = self.final_rows(&expectation.plain);
-        with.iter().zip(&without).enumerate().any(|(output, (with, without))| {
-            if self.is_log(output, with) {
-                false
-            } else if self.lead_to_login {
-                added(with, without).into_iter().any(|row| self.repeats(row, is_in_body))
-            } else {
-                with != without && !self.add_only_sessions(output, with, without)
-            }
-        })
-    }
-
-    /// Whether an output is discovered, and has the path of one of the requests as a word.
-    fn is_log(&self, output: usize, rows: &RowCounts) -> bool {
-        let has_path = |request: &Message, text: &str| {
-            let mut words = text.split(|letter: char| letter.is_whitespace() || letter == '"');
-            words.any(|word| word != "/" && is_address_of(word, request))
-        };
-        self.comparison.application.outputs[output].is_discovered
-            && rows.keys().any(|row| self.repeats(row, has_path))
-    }
-
-    /// Whether the requests get cookies, and add rows that are all alike, have generated values and repeat
-    /// nothing of what was sent. Many frameworks store such a session for each visitor before they ask
-    /// for a login.
-    fn add_only_sessions(&self, output: usize, with: &RowCounts, without: &RowCounts) -> bool {
-        let RunComparison { application, expectation, .. } = self.comparison;
-        let Ok(view) = &expectation.shape.views[output] else { return false };
-        let is_new_visitor = |message: &usize| {
-            let flow = &application.messages[*message].flow;
-            flow.as_ref().is_none_or(|part| part.login.is_none())
-                && expectation.plain.application.given_cookies.contains(message)
-        };
-        let has_generated_values = !view.masks.is_empty() || !view.left_out.is_empty();
-        let is_anonymous = |row: &Row| {
-            InputMentions::of(application).in_rows(std::slice::from_ref(row)).is_empty()
-                && !self.repeats(row, is_in_body)
-                && !self.repeats(row, is_part_of_path)
-        };
-        self.messages.iter().any(is_new_visitor)
-            && application.outputs[output].is_discovered
-            && has_generated_values
-            && without.iter().all(|(row, count)| with.get(row) >= Some(count))
-            && matches!(added(with, without)[..], [row] if is_anonymous(row))
-    }
-
-    /// Whether a row has a text that `is_in` finds in one of the requests.
-    fn repeats(&self, row: &Row, is_in: fn(&Message, &str) -> bool) -> bool {
-        let all = &self.comparison.application.messages;
-        let mut texts = row.values().filter(|cell| is_telling(cell));
-        texts.any(|text| self.messages.iter().any(|message| is_in(&all[*message], text)))
-    }
-
-    /// Whether the requests add or remove rows of an output, and the later requests of their flows do the
-    /// opposite. Only numbers of rows are compared: the reference runs have not shown which values
-    /// are generated in a row that is deleted later, so any two such rows may differ.
-    fn are_undone_later(&self) -> bool {
-        let RunComparison { application, expectation, .. } = self.comparison;
-        let is_later = |message: &usize| {
-            let mut earlier = self.messages.iter().filter(|own| *own < message);
-            earlier.any(|own| application.is_same_flow(*own, *message))
-        };
-        let later = Vec::from_iter((0..application.messages.len()).filter(is_later));
-        if later.is_empty() {
-            return false;
+        if application.messages.len() == 1 {
+            return true;
         }
-        let sizes = |run: &Recorded| {
-            Vec::from_iter(self.final_rows(run).iter().map(|rows| rows.values().sum::<u64>()))
+        let Ok(without) = self.comparison.run_without(&[self.message]) else { return true };
+        let final_data = |run: &Recorded| self.data(output, &self.final_rows(run)[output]);
+        final_data(&without) != final_data(&expectation.plain)
+    }
+
+    /// Those of the rows of an output whose change shows work.
+    fn data(&self, output: usize, rows: &RowCounts) -> RowCounts {
+        let is_named_as_data = !self.comparison.outputs()[output].lacks_guarantee;
+        if is_named_as_data && !self.leads_to_login {
+            return rows.clone();
+        }
+        let application = self.comparison.application;
+        let mut flow = application.earlier_in_flow(self.message);
+        flow.push(self.message);
+        let sent =
+            BTreeSet::from_iter(flow.iter().flat_map(|it| values(&application.messages[*it])));
+        // A session may keep a rejected form, but as one text or below a key of its own.
+        let has_sent_value = |row: &Row| {
+            row.iter().any(|(column, cell)| !column.contains('.') && sent.contains(cell))
         };
-        let before = self.comparison.run_without(&[&later, self.messages].concat());
-        let after = self.comparison.run_without(&later);
-        let (Ok(before), Ok(after)) = (before, after) else { return false };
-        let [before, after, in_the_end] = [&*before, &after, &expectation.plain].map(sizes);
-        (0..after.len()).any(|output| {
-            let change = after[output].cmp(&before[output]);
-            change.is_ne() && in_the_end[output].cmp(&after[output]) == change.reverse()
-        })
+        let mut data = rows.clone();
+        data.retain(|row, _| has_sent_value(row) && !self.is_log_entry(row));
+        data
+    }
+
+    /// Whether a row has the path of the request as a word.
+    fn is_log_entry(&self, row: &Row) -> bool {
+        let request = &self.comparison.application.messages[self.message];
+        let is_separator = |letter: char| letter.is_whitespace() || letter == '"';
+        let mut words = row.values().flat_map(|cell| cell.split(is_separator));
+        words.any(|word| word != "/" && is_address_of(word, request))
+    }
+
+    /// The rows of each output in a run that sends only so many messages.
+    fn rows_after_first(&self, count: usize) -> Option<Vec<RowCounts>> {
+        if count == 0 {
+            return Some(self.initial_rows());
+        }
+        let later = Vec::from_iter(count..self.comparison.application.messages.len());
+        let run = self.comparison.run_without(&later).ok()?;
+        Some(self.final_rows(&run))
     }
 
     fn final_rows(&self, run: &Recorded) -> Vec<RowCounts> {
@@ -200,9 +213,20 @@ impl Requests<'_> {
     }
 }
 
-/// The distinct rows that are more frequent with the requests than without them.
-fn added<'a>(with: &'a RowCounts, without: &RowCounts) -> Vec<&'a Row> {
-    with.keys().filter(|row| with.get(*row) > without.get(*row)).collect()
+/// The values of the fields of a request's body, which is JSON, a form or a multipart form.
+fn values(request: &Message) -> Vec<String> {
+    let body = &request.body;
+    let of_json = cells::from_text(body.as_bytes()).into_values();
+    let of_form = body.split('&').filter_map(|pair| pair.split_once('='));
+    let of_form = of_form.map(|(_, value)| decoded(&value.replace('+', " ")));
+    let parts = body.split("\r\n--").filter_map(|part| part.split_once("\r\n\r\n"));
+    let of_parts = parts.map(|(_, content)| content.to_string());
+    // A copy of the whole body is a log.
+    of_json
+        .chain(of_form)
+        .chain(of_parts)
+        .filter(|value| value != body && is_telling(value))
+        .collect()
 }
 
 /// A short text, a number, `true` or `null` could be anywhere by chance.
@@ -210,20 +234,6 @@ fn is_telling(text: &str) -> bool {
     let json = serde_json::from_str(text);
     text.len() >= TELLING_LENGTH_MIN
         && !matches!(json, Ok(Value::Number(_) | Value::Bool(_) | Value::Null))
-}
-
-/// Whether a text is in the body of a request, or has the value of one of its fields, as a mail may.
-fn is_in_body(request: &Message, text: &str) -> bool {
-    let of_json = cells::from_text(request.body.as_bytes()).into_values();
-    let of_form = request.body.split('&').filter_map(|pair| Some(decoded(pair.split_once('=')?.1)));
-    let mut values = of_json.chain(of_form).filter(|value| is_telling(value));
-    decoded(&request.body).contains(text)
-        || values.any(|value| value.contains(text) || text.contains(&value))
-}
-
-/// Only a part counts, because a session may remember the whole path.
-fn is_part_of_path(request: &Message, text: &str) -> bool {
-    request.path.split(['/', '?', '&', '=']).any(|part| decoded(part) == text)
 }
 
 fn decoded(text: &str) -> String {

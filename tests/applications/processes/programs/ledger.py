@@ -182,6 +182,13 @@ class Api(BaseHTTPRequestHandler):
         body = self.rfile.read(int(self.headers["Content-Length"]))
         if os.environ.get("SESSIONS") and "visit=" not in self.headers.get("Cookie", ""):
             connect().execute("insert into sessions values (?, 'guest')", [str(uuid.uuid4())])
+        if os.environ.get("COUNTED") and self.path.startswith("/private"):
+            connect().execute("update products set stock = stock + 1 where sku = 1")
+        if os.environ.get("REMEMBERED") and self.path.startswith("/private"):
+            session = json.dumps({"old_input": json.loads(body)})
+            connect().execute("insert into sessions values (?, ?)", [str(uuid.uuid4()), session])
+        if os.environ.get("NEEDS_VISIT") and self.path == "/draft" and "visit=" not in self.headers.get("Cookie", ""):
+            return self.answer(403, None)
         if os.environ.get("AUDIT"):
             logged = {"path": self.path, "method": "POST", "body": body.decode()}[os.environ["AUDIT"]]
             connect().execute("insert into audit (text) values (?)", [logged])
@@ -199,9 +206,10 @@ class Api(BaseHTTPRequestHandler):
             head = f"HTTP/1.0 {status} -\r\nLocation: {location}\r\n"
             head += f"Set-Cookie: visit={uuid.uuid4()}\r\n\r\n"
             return self.wfile.write(head.encode())
-        if self.path == "/comment":
+        if self.path in ("/comment", "/verbatim"):
             text = parse_qs(body.decode())["text"][0]
-            connect().execute("insert into comments values (?, ?)", [str(uuid.uuid4()), f"Ann: {text}"])
+            stored = f"Ann: {text}" if self.path == "/comment" else text
+            connect().execute("insert into comments values (?, ?)", [str(uuid.uuid4()), stored])
             cookie = "Set-Cookie: thanks=1\r\n" if text.startswith("Nice") else ""
             location = os.environ.get("LOCATION", "/")
             return self.wfile.write(f"HTTP/1.0 303 -\r\nLocation: {location}\r\n{cookie}\r\n".encode())
@@ -211,6 +219,12 @@ class Api(BaseHTTPRequestHandler):
             db.execute("delete from orders where ref like ? || '%'", [request["id"]])
             db.execute("insert into orders values (?)", [f"{request['id']} {uuid.uuid4()}"])
             return self.answer(200, None)
+        if self.path == "/open":
+            db.execute("insert or ignore into seats values (?, 'open')", [request["id"]])
+            return self.answer(200, None)
+        if self.path == "/pay":
+            db.execute("update seats set guest = 'paid' where guest = 'open'")
+            return self.wfile.write(b"HTTP/1.0 303 -\r\nLocation: /\r\n\r\n")
         if self.path == "/cancel":
             db.execute("delete from orders where ref like ? || '%'", [request["id"]])
             return self.answer(200, None)
