@@ -226,7 +226,9 @@ fn run(connection: &Connection, statements: &str) -> rusqlite::Result<Vec<Table>
     let mut tables = Vec::new();
     let mut batch = Batch::new(connection, statements);
     while let Some(mut statement) = batch.next()? {
-        let columns: Vec<String> = statement.column_names().map(String::from).collect();
+        let columns = (0..statement.column_count())
+            .map(|index| statement.column_name(index).map(String::from))
+            .collect::<rusqlite::Result<Vec<String>>>()?;
         let mut records = Vec::new();
         let mut results = statement.query([])?;
         while let Some(result) = results.next()? {
