@@ -260,9 +260,12 @@ mod wide {
             assert!(reasons.contains(&format!("{request} is redirected to /login")), "{reasons}");
         }
 
-        // This one has no value of its own, and edits the row of the one before it.
+        // This one stores no value of its own. It might only have counted a visit in that row.
         let edit = with_flow("lease", &["open", "pay"]);
-        edit.edit("app.toml", "pay'", "pay', body = {}");
+        let line = "seats.guarantee = \"exactly-once\"";
+        let reasons = sweep(&edit, "correct", &AFTER_COMMITS, 3);
+        assert!(reasons.contains(line), "{reasons}");
+        edit.edit("app.toml", "count = 1", &format!("count = 1\n[discovered]\n{line}"));
         sweep(&edit, "correct", &AFTER_COMMITS, 0);
 
         // The row of this one is deleted by the next.
@@ -302,6 +305,47 @@ mod wide {
             assert!(reasons.contains("other-1.1 is redirected to /home"), "{reasons}");
             assert!(reasons.contains(&format!("it changes {output}, so if")), "{reasons}");
         }
+    }
+
+    #[test]
+    #[ignore = "wide"]
+    fn a_guarantee_of_a_log_does_not_make_it_the_work_of_a_redirected_request() {
+        for (logged, guarantee) in [("method", "at-least-once"), ("path", "exactly-once")] {
+            let project = with_flow("lease", &["private", "orders"]);
+            project.edit(
+                "app.toml",
+                "SEEDED = 5",
+                &format!("AUDIT = '{logged}', LOCATION = '/home'"),
+            );
+            let line = format!("count = 1\n[discovered]\naudit.guarantee = '{guarantee}'");
+            project.edit("app.toml", "count = 1", &line);
+            let reasons = sweep(&project, "correct", &AFTER_COMMITS, 3);
+            assert!(reasons.contains("other-1.1 is redirected to /home"), "{reasons}");
+        }
+    }
+
+    #[test]
+    #[ignore = "wide"]
+    fn the_very_first_request_is_compared_with_a_run_without_requests() {
+        // Only the last reading of this output has a row for the field beside its list.
+        let lines = "start = '1s'\n[inputs.other]\nhttp = 'POST http://api:8000/private'\ncount = 1
+            [outputs.orders]\nhttp = 'http://api:8000/orders'
+            headers = { Authorization = 'Bearer made-up-token' }";
+        let project = ledger("lease", lines);
+        let list = r#"[{"ref": ref} for (ref,) in connect().execute("select * from orders")]"#;
+        project.edit("ledger.py", list, &format!(r#"{{"shop": "main", "orders": {list}}}"#));
+        project.edit("app.toml", "SEEDED = 5", "LOCATION = '/home'");
+        project.edit(
+            "app.toml",
+            "[outputs.orders]",
+            "[discovered]\nleases = false\n[outputs.orders]",
+        );
+        let reasons = sweep(&project, "correct", &AFTER_COMMITS, 3);
+        assert!(reasons.contains("other-1 is redirected to /home, and no output"), "{reasons}");
+
+        project.edit("app.toml", "8000/private", "8000/orders");
+        redirect_after_orders(&project);
+        sweep(&project, "correct", &AFTER_COMMITS, 0);
     }
 
     #[test]

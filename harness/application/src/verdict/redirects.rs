@@ -2,14 +2,13 @@
 //! needs a login.
 //!
 //! A form that works is answered with a redirect too. On the other hand, a framework may set a cookie,
-//! store a session, or count and log a request that it turns away. So a request has worked only if it
-//! changes rows that are known to be data:
+//! store a session, or count and log a request that it turns away. So a change alone shows no work:
 //!
-//! | the redirect | the rows that count |
+//! | the redirect | shows that the request has worked |
 //! |---|---|
-//! | tells the client to come back, as `/login?next=/pay` does for `/pay` | none |
-//! | leads to a login page otherwise, as after signing up | those with a value that its flow has sent |
-//! | leads elsewhere | those, and all rows of an output that is written or has a stated guarantee |
+//! | tells the client to come back, as `/login?next=/pay` does for `/pay` | never |
+//! | leads to a login page otherwise, as after signing up | if a value of its body is stored or removed |
+//! | leads elsewhere | also if it changes an output that is written, or guaranteed exactly once |
 //!
 //! A run that ends with the request is compared with one that ends before it. What later requests do
 //! with its cookie is therefore not taken for its work.
@@ -17,8 +16,9 @@
 use super::untested::how_to_allow_refusal;
 use crate::compare::comparison::RunComparison;
 use aftermath_core::application::{
-    Blank, Destination, Message, Row, cells, counted, is_login_page, page,
+    Blank, Destination, Message, Row, Source, cells, counted, is_login_page, page,
 };
+use aftermath_core::claims::Claims;
 use aftermath_core::workload::Recorded;
 use aftermath_record::words::list;
 use percent_encoding::percent_decode_str;
@@ -48,28 +48,32 @@ pub fn only_redirected(comparison: &RunComparison, number: usize) -> Option<Stri
     let locations: Option<Vec<&String>> =
         answered.iter().map(|(_, reply)| cells::redirect_of(reply)).collect();
     let location = *locations?.first()?;
-    let leads_to_login = is_login_page(location);
 
     let mut candidates = answered
         .iter()
         .filter(|(message, reply)| !asks_to_come_back(&application.messages[*message], reply))
-        .map(|(message, _)| Request { comparison, message: *message, leads_to_login });
+        .map(|(message, reply)| Request {
+            comparison,
+            message: *message,
+            leads_to_login: cells::redirect_of(reply).is_some_and(|it| is_login_page(it)),
+        });
     let mut doubtful = BTreeSet::new();
+    let mut lack = "no output shows that it has worked".to_string();
     // Each costs reference runs, so the first and the last stand for all.
     for request in [candidates.next(), candidates.next_back()].into_iter().flatten() {
-        for change in request.changes() {
-            if request.is_work(&change) {
-                return None;
+        match request.changes() {
+            Ok(changes) if changes.iter().any(|change| request.is_work(change)) => return None,
+            Ok(changes) if !request.leads_to_login => {
+                let changed = changes.iter().filter(|change| change.before != change.after);
+                doubtful.extend(changed.map(|change| change.output));
             }
-            if change.before != change.after && !leads_to_login {
-                doubtful.insert(change.output);
-            }
+            Ok(_) => {}
+            Err(why) => lack = format!("a run that would show its work has failed ({why})"),
         }
     }
-    let remedy = if leads_to_login { "give its input a `login`" } else { "correct it" };
+    let remedy = if is_login_page(location) { "give its input a `login`" } else { "correct it" };
     Some(format!(
-        "even without a fault, {} is redirected to {location}, and no output shows that it has \
-         worked; {remedy}, or {}{}",
+        "even without a fault, {} is redirected to {location}, and {lack}; {remedy}, or {}{}",
         first.id,
         how_to_allow_refusal(application, first),
         how_to_confirm_work(comparison, &doubtful).unwrap_or_default()
@@ -79,11 +83,17 @@ pub fn only_redirected(comparison: &RunComparison, number: usize) -> Option<Stri
 /// The advice for a user who knows that the change of one of these outputs is the work of a request.
 fn how_to_confirm_work(comparison: &RunComparison, changed: &BTreeSet<usize>) -> Option<String> {
     let outputs = changed.iter().map(|output| &comparison.outputs()[*output]);
-    let names = Vec::from_iter(outputs.filter(|it| it.lacks_guarantee).map(|it| it.name.clone()));
-    let line = format!("{}.guarantee = \"exactly-once\"", names.first()?);
+    // No mail can be sent exactly once.
+    let outputs = outputs.filter(|it| it.lacks_guarantee && !matches!(it.source, Source::Mails(_)));
+    let names = Vec::from_iter(outputs.map(|output| output.name.clone()));
+    let name = match &names[..] {
+        [] => return None,
+        [only] => only.clone(),
+        _ => "NAME".to_string(),
+    };
     Some(format!(
-        "; it changes {}, so if that is its work and no session, counter or log, write a line such \
-         as `{line}` in [discovered]",
+        "; it changes {}, so if that is its work and no session, counter or log, write \
+         {name}.guarantee = \"exactly-once\" in [discovered]",
         list(names)
     ))
 }
@@ -129,88 +139,82 @@ struct Change {
 }
 
 impl Request<'_> {
-    /// One change for each output, or none if a run fails.
-    fn changes(&self) -> Vec<Change> {
-        let before = self.rows_after_first(self.message);
-        let after = self.rows_after_first(self.message + 1);
-        let pairs = before.into_iter().flatten().zip(after.into_iter().flatten());
-        pairs
-            .enumerate()
-            .map(|(output, (before, after))| Change { output, before, after })
-            .collect()
+    /// One change for each output.
+    fn changes(&self) -> Result<Vec<Change>, String> {
+        let before = self.rows_after_first(self.message)?;
+        let after = self.rows_after_first(self.message + 1)?;
+        let pairs = before.into_iter().zip(after).enumerate();
+        Ok(pairs.map(|(output, (before, after))| Change { output, before, after }).collect())
     }
 
     fn is_work(&self, change: &Change) -> bool {
-        let before = self.data(change.output, &change.before);
-        let after = self.data(change.output, &change.after);
-        let size = |rows: &RowCounts| rows.values().sum::<u64>();
-        size(&before) != size(&after) || (before != after && self.has_lasting_effect(change.output))
-    }
-
-    /// Whether an output ends with other data without the request. An edit needs that, because the
-    /// reference runs have not shown which values are generated in a row that is deleted later, so any
-    /// two such rows may differ. If the run fails, later requests depend on this one.
-    fn has_lasting_effect(&self, output: usize) -> bool {
-        let RunComparison { application, expectation, .. } = self.comparison;
-        if application.messages.len() == 1 {
+        let Change { output, before, after } = change;
+        let sent = values(&self.comparison.application.messages[self.message]);
+        if cells_with(&sent, before) != cells_with(&sent, after) {
             return true;
         }
-        let Ok(without) = self.comparison.run_without(&[self.message]) else { return true };
-        let final_data = |run: &Recorded| self.data(output, &self.final_rows(run)[output]);
-        final_data(&without) != final_data(&expectation.plain)
+        // Users also write "at-least-once" for a log, because a resent request is logged twice.
+        let definition = &self.comparison.outputs()[*output];
+        let is_data = !definition.is_discovered || definition.claims == Claims::ExactlyOnce;
+        is_data
+            && !self.leads_to_login
+            && before != after
+            && (size(before) != size(after) || self.has_lasting_edit(*output))
     }
 
-    /// Those of the rows of an output whose change shows work.
-    fn data(&self, output: usize, rows: &RowCounts) -> RowCounts {
-        let is_named_as_data = !self.comparison.outputs()[output].lacks_guarantee;
-        if is_named_as_data && !self.leads_to_login {
-            return rows.clone();
-        }
-        let application = self.comparison.application;
-        let mut flow = application.earlier_in_flow(self.message);
-        flow.push(self.message);
-        let sent =
-            BTreeSet::from_iter(flow.iter().flat_map(|it| values(&application.messages[*it])));
-        // A session may keep a rejected form, but as one text or below a key of its own.
-        let has_sent_value = |row: &Row| {
-            row.iter().any(|(column, cell)| !column.contains('.') && sent.contains(cell))
-        };
-        let mut data = rows.clone();
-        data.retain(|row, _| has_sent_value(row) && !self.is_log_entry(row));
-        data
+    /// Whether an output ends with other values in as many rows without the request. That is needed
+    /// because the reference runs have not shown which values are generated in a row that is deleted
+    /// later, so any two such rows may differ.
+    fn has_lasting_edit(&self, output: usize) -> bool {
+        self.comparison.run_without(&[self.message]).is_ok_and(|run| {
+            let with = &self.final_rows(&self.comparison.expectation.plain)[output];
+            let without = &self.final_rows(&run)[output];
+            with != without && size(with) == size(without)
+        })
+    }
+
+    /// The rows of each output in a run that sends only so many messages.
+    fn rows_after_first(&self, count: usize) -> Result<Vec<RowCounts>, String> {
+        let later = Vec::from_iter(count..self.comparison.application.messages.len());
+        let run = self.comparison.run_without(&later)?;
+        Ok(self.final_rows(&run))
+    }
+
+    /// The rows of each output at the end of a run, without the entries of a discovered log.
+    fn final_rows(&self, run: &Recorded) -> Vec<RowCounts> {
+        let state = self.comparison.expectation.shape.state_of(run);
+        let outputs = self.comparison.outputs().iter().zip(state.rows);
+        outputs
+            .map(|(output, rows)| {
+                let rows = rows.into_values().flatten();
+                counted(rows.filter(|row| !(output.is_discovered && self.is_log_entry(row))))
+            })
+            .collect()
     }
 
     /// Whether a row has the path of the request as a word.
     fn is_log_entry(&self, row: &Row) -> bool {
         let request = &self.comparison.application.messages[self.message];
         let is_separator = |letter: char| letter.is_whitespace() || letter == '"';
-        let mut words = row.values().flat_map(|cell| cell.split(is_separator));
-        words.any(|word| word != "/" && is_address_of(word, request))
+        let words = row.values().flat_map(|cell| cell.split(is_separator));
+        // Laravel logs a path without its first slash.
+        words
+            .filter(|word| !matches!(*word, "" | "/"))
+            .any(|word| is_address_of(word, request) || is_address_of(&format!("/{word}"), request))
     }
+}
 
-    /// The rows of each output in a run that sends only so many messages.
-    fn rows_after_first(&self, count: usize) -> Option<Vec<RowCounts>> {
-        if count == 0 {
-            return Some(self.initial_rows());
-        }
-        let later = Vec::from_iter(count..self.comparison.application.messages.len());
-        let run = self.comparison.run_without(&later).ok()?;
-        Some(self.final_rows(&run))
-    }
+fn size(rows: &RowCounts) -> u64 {
+    rows.values().sum()
+}
 
-    fn final_rows(&self, run: &Recorded) -> Vec<RowCounts> {
-        let outputs = self.comparison.expectation.shape.state_of(run).rows;
-        outputs.into_iter().map(|rows| counted(rows.into_values().flatten())).collect()
-    }
-
-    fn initial_rows(&self) -> Vec<RowCounts> {
-        let expectation = self.comparison.expectation;
-        let logs = &expectation.plain.application.outputs;
-        let outputs = expectation.shape.views.iter().zip(logs);
-        outputs
-            .map(|(view, log)| counted(view.iter().flat_map(|it| it.reduce(log.initial_rows()))))
-            .collect()
-    }
+/// How many cells are one of these values. A session may keep a rejected form, but within a longer text
+/// or below a key of its own, so those do not count.
+fn cells_with(values: &[String], rows: &RowCounts) -> u64 {
+    let in_row = |row: &Row| {
+        row.iter().filter(|(column, cell)| !column.contains('.') && values.contains(cell)).count()
+    };
+    rows.iter().map(|(row, count)| in_row(row) as u64 * count).sum()
 }
 
 /// The values of the fields of a request's body, which is JSON, a form or a multipart form.
