@@ -11,6 +11,7 @@ import re
 import shlex
 import subprocess
 import sys
+from concurrent.futures import ThreadPoolExecutor, wait
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -23,6 +24,8 @@ FIRST_CELL = re.compile(r"\[\S+ (?P<version>\S+)\]\(\.\./(?P<scenario>\S+)\)(, (
 # The kinds of anomaly as the page names them, and their fields in a record's counts.
 KINDS = {"lost": "lost", "duplicated": "duplicates", "wrong": "wrong", "unexpected": "unexpected"}
 MAX_SEEDS = 5
+# After this time a kill has restarted its worker, and leaves the processor to the next one.
+KILL_BUSY_S = 15
 CRASHES = "--faults process-crash"
 # The options of the libraries that do not get a whole sweep of crashes, as the page gives them.
 OPTIONS = {
@@ -153,18 +156,26 @@ def read_kills(page: str) -> dict[str, list[tuple[str, str]]]:
     return kills
 
 
+def repeat_kill(command: str, expected: str) -> list[str]:
+    """Runs one command. Its comment has the calls or rows of each job."""
+    result = subprocess.run(shlex.split(command), cwd=HERE, capture_output=True, check=False)
+    calls = result.stdout.decode().rpartition(":")[2].strip()
+    print(f"{command}: {calls}", flush=True)
+    if result.returncode != 0:
+        return [f"{command} failed:\n{result.stderr.decode()}"]
+    if calls != expected:
+        return [f"{command} gave {calls}, and the page says {expected}"]
+    return []
+
+
 def repeat_kills(kills: list[tuple[str, str]]) -> list[str]:
-    """Runs each command. Its comment has the calls or rows of each job."""
-    problems = []
-    for command, expected in kills:
-        result = subprocess.run(shlex.split(command), cwd=HERE, capture_output=True, check=False)
-        calls = result.stdout.decode().rpartition(":")[2].strip()
-        print(f"{command}: {calls}")
-        if result.returncode != 0:
-            problems.append(f"{command} failed:\n{result.stderr.decode()}")
-        elif calls != expected:
-            problems.append(f"{command} gave {calls}, and the page says {expected}")
-    return problems
+    """Starts each command once the one before it has ended, or only waits for redeliveries."""
+    started = []
+    with ThreadPoolExecutor(max_workers=len(kills) + 1) as pool:
+        for command, expected in kills:
+            started.append(pool.submit(repeat_kill, command, expected))
+            wait([started[-1]], timeout=KILL_BUSY_S)
+    return [problem for kill in started for problem in kill.result()]
 
 
 def main() -> None:
@@ -188,9 +199,7 @@ def main() -> None:
     for row in rows:
         if row.name in parts:
             problems += check_row(options.aftermath, row, options.out)
-    for name, commands in kills.items():
-        if name in parts:
-            problems += repeat_kills(commands)
+    problems += repeat_kills([kill for name in kills if name in parts for kill in kills[name]])
     if problems:
         sys.exit("\n".join(f"error: {problem}" for problem in problems))
 
