@@ -72,6 +72,8 @@ pub struct Reply {
     pub cookies: Vec<Cookie>,
     /// The response as it is compared with that of another run.
     pub row: Row,
+    /// Whether its body has neither a length nor chunks, so that a cut would look like its end.
+    pub is_unframed: bool,
 }
 
 impl Reply {

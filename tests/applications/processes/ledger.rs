@@ -166,6 +166,31 @@ mod wide {
 
     #[test]
     #[ignore = "wide"]
+    fn a_reply_that_a_crash_may_have_cut_short_accuses_nobody() {
+        let options = ["--faults", "process-crash", "--step", "answer", "--every-point"];
+        let whole = "self.wfile.write(head.encode() + text)";
+        let in_two_writes = || {
+            let project = ledger("declined", "");
+            let parts = "self.wfile.write(head.encode())\n        self.wfile.write(text)";
+            project.edit("ledger.py", whole, parts);
+            project
+        };
+        sweep(&in_two_writes(), "correct", &options, 0);
+
+        let unframed = in_two_writes();
+        unframed.edit("ledger.py", r"Content-Length: {len(text)}\r\n", "");
+        let reasons = sweep(&unframed, "correct", &options, 3);
+        assert!(reasons.contains("it has no Content-Length, so the fault may have"), "{reasons}");
+
+        // The length of this reply says that it is meant to be empty.
+        let empty = ledger("declined", "");
+        empty.edit("ledger.py", r#"return {"error": "declined"} if"#, "return {} if");
+        let reasons = sweep(&empty, "buggy", &options, 1);
+        assert!(reasons.contains("has ref = null instead of orders-2"), "{reasons}");
+    }
+
+    #[test]
+    #[ignore = "wide"]
     fn a_resent_request_must_be_refused_as_it_is_without_faults() {
         let output = "[outputs.orders]\nsqlite = 'app.db'\nsql = 'select * from orders'";
         let options = ["--faults", "process-crash", "--step", "rename"];

@@ -53,6 +53,7 @@ struct Response {
     status: u16,
     body: Vec<u8>,
     headers: Headers,
+    is_unframed: bool,
 }
 
 impl Client {
@@ -240,6 +241,7 @@ impl Connector for Client {
         let outcome = self.at_node(|client, node| {
             let response = client.exchange(node, method, message)?;
             reply = reply::of(response.status, &response.headers, &response.body);
+            reply.is_unframed = response.is_unframed;
             response.outcome()
         });
         (outcome, reply)
@@ -353,13 +355,13 @@ fn read_response(reader: &mut impl BufRead, method: &str) -> io::Result<Response
         }
         let headers = Headers::new(parsed.headers);
         if !wire::has_body(method, status) {
-            return Ok(Response { status, body: Vec::new(), headers });
+            return Ok(Response { status, body: Vec::new(), headers, is_unframed: false });
         }
-        let body = match wire::read_body(reader, &headers)? {
-            Some(body) => body,
-            None => read_until_closed(reader)?,
+        let (body, is_unframed) = match wire::read_body(reader, &headers)? {
+            Some(body) => (body, false),
+            None => (read_until_closed(reader)?, true),
         };
-        return Ok(Response { status, body, headers });
+        return Ok(Response { status, body, headers, is_unframed });
     }
 }
 

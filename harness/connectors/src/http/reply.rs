@@ -31,7 +31,7 @@ pub fn of(status: u16, headers: &Headers, body: &[u8]) -> Reply {
     let mut row = row_of_body(headers, body);
     row.insert(cells::STATUS.to_string(), status.to_string());
     row.extend(location.clone().map(|location| (cells::LOCATION.to_string(), location)));
-    Reply { status, location, fields, cookies, row }
+    Reply { status, location, fields, cookies, row, is_unframed: false }
 }
 
 fn row_of_body(headers: &Headers, body: &[u8]) -> Row {

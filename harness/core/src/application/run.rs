@@ -7,7 +7,7 @@ use super::{Output, Store};
 use crate::servers::{Holdings, Server};
 use aftermath_units::Nanos;
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// What a run of an application does, beside its faults.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
@@ -109,6 +109,9 @@ pub struct Observation {
     /// For each request, the replies that have acknowledged it or a copy, in their order. Those to a
     /// redelivery are left out, because that may come at any time.
     pub replies: BTreeMap<usize, Vec<Row>>,
+    /// The requests for which only the end of the connection has ended one of those replies.
+    #[serde(default)]
+    pub unframed_replies: BTreeSet<usize>,
     /// One for each output.
     pub outputs: Vec<OutputLog>,
     /// When the probe was first sent; `None` if the plan has none.

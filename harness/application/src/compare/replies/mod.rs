@@ -9,7 +9,9 @@
 //! | Does it have the generated values of its rows? | `ties` |
 //! | Does it have the right values otherwise? | `values` |
 //! | Does it acknowledge its input at all? | `forms` |
+//! | May a fault have cut it short? | `cut` |
 
+mod cut;
 pub mod forms;
 mod shape;
 mod ties;
@@ -109,7 +111,11 @@ impl ReplyCheck<'_> {
         let ignored = column.as_deref().unwrap_or("*");
         let line = format!("`ignore_reply = [{ignored:?}]` in [inputs.{input}]");
         if let Some(why) = doubt {
-            return Ok(Some(format!("{text}, but {why}; if that is right, write {line}")));
+            let remedy = match why {
+                cut::DOUBT => cut::REMEDY.to_string(),
+                _ => format!("if that is right, write {line}"),
+            };
+            return Ok(Some(format!("{text}, but {why}; {remedy}")));
         }
         let what = column.map_or(String::new(), |column| format!("{column} in "));
         let remedy = format!("if {what}a reply may differ after a fault, write {line}");
@@ -146,10 +152,14 @@ impl ReplyCheck<'_> {
                     observed,
                     expected,
                 };
-                all.extend(own.broken_tie(&steady)?);
+                let mut found = Vec::from_iter(own.broken_tie(&steady)?);
                 if self.is_leading() {
-                    all.extend(own.wrong_values()?);
+                    found.extend(own.wrong_values()?);
                 }
+                if cut::may_be_cut(run, &right, message) {
+                    found.iter_mut().for_each(|wrong| wrong.doubt = Some(cut::DOUBT));
+                }
+                all.extend(found);
             }
         }
         Ok(all.into_iter().min_by_key(|wrong| wrong.doubt.is_some()))

@@ -5,7 +5,7 @@ use super::description;
 use super::requests::{Delivery, NewRows, Polled, Request, TIMEOUT};
 use super::seeded::SeededOutput;
 use crate::cluster::client::answer::GREETING;
-use aftermath_connectors::{Connector, Skips, for_input, for_output, inventory, to_server};
+use aftermath_connectors::{Connector, Reply, Skips, for_input, for_output, inventory, to_server};
 use aftermath_core::application::masks::{Mask, Masked};
 use aftermath_core::application::{Application, Output, Reading, Row, Source, View, counted};
 use aftermath_core::cluster::{ClusterSpec, readers};
@@ -148,7 +148,7 @@ impl<'a> Client<'a> {
         })
     }
 
-    fn send(&mut self, message: usize, is_redelivery: bool) -> (Delivery, Row) {
+    fn send(&mut self, message: usize, is_redelivery: bool) -> (Delivery, Reply) {
         let mut message = self.application.messages[message].clone();
         let input = &self.application.inputs[message.input];
         // A stream of NATS drops an id that it knows, so the application would never see the fault.
@@ -158,7 +158,10 @@ impl<'a> Client<'a> {
         }
         let (outcome, reply) =
             self.inputs[message.input].send_for_reply(&input.destination, &message);
-        (outcome.into(), reply.row)
+        (
+            outcome.into(),
+            Reply { row: reply.row, is_unframed: reply.is_unframed, ..Reply::default() },
+        )
     }
 
     fn use_other_nodes(&mut self) {

@@ -15,7 +15,7 @@ pub const TIMEOUT: Duration = Duration::from_secs(10);
 pub enum Request {
     /// Checks that the destination of an input can be reached. The answer is `()`.
     Ping { input: usize },
-    /// Makes one attempt. The answer is a [`Delivery`] and the row of its reply.
+    /// Makes one attempt. The answer is a [`Delivery`] and a `Reply` with only what is judged.
     Send { message: usize, is_redelivery: bool },
     /// The same for a request of a flow or a login, with its blanks filled in. The answer is a
     /// [`Delivery`] and a `Reply`.

@@ -10,7 +10,8 @@ use super::progress::Progress;
 use crate::cluster::builtin::requests::{Delivery, Request, TIMEOUT};
 use crate::cluster::threads::sleep_until;
 use crate::error::{Error, Result};
-use aftermath_core::application::{Input, PlannedSend, Row, Sent};
+use aftermath_connectors::Reply;
+use aftermath_core::application::{Input, PlannedSend, Sent};
 use aftermath_core::check::{Call, Operation, Outcome, Value};
 use aftermath_core::cluster::OTHERS;
 use aftermath_core::faults::{Effect, LinkEffect};
@@ -261,8 +262,12 @@ impl Sender {
         let run = self.progress.run;
         let invoked_ns = run.now_ns();
         let (delivery, reply) = self.exchange(message, is_redelivery)?;
-        if delivery == Delivery::Acknowledged && !is_redelivery && !reply.is_empty() {
-            run.recorded.lock().application.replies.entry(message).or_default().push(reply);
+        if delivery == Delivery::Acknowledged && !is_redelivery && !reply.row.is_empty() {
+            let recorded = &mut run.recorded.lock().application;
+            recorded.replies.entry(message).or_default().push(reply.row);
+            if reply.is_unframed {
+                recorded.unframed_replies.insert(message);
+            }
         }
         let outcome = match &delivery {
             Delivery::Acknowledged => Outcome::Ok(Value::Null),
@@ -287,16 +292,16 @@ impl Sender {
     }
 
     /// Sends a message once, and leaves no record of that. Also returns its reply, if it has one.
-    pub fn exchange(&self, message: usize, is_redelivery: bool) -> Result<(Delivery, Row)> {
+    pub fn exchange(&self, message: usize, is_redelivery: bool) -> Result<(Delivery, Reply)> {
         if self.progress.application.messages[message].flow.is_some() {
             let browser = Browser { progress: self.progress, is_spare: self.is_spare };
-            let (delivery, reply) = browser.send(message, is_redelivery)?;
-            return Ok((delivery, reply.row));
+            return browser.send(message, is_redelivery);
         }
         let request = Request::Send { message, is_redelivery };
         let answer = ask_sender(self.progress.run, self.is_spare, request)?;
-        let (delivery, reply) = answer.unwrap_or_else(|why| (Delivery::Unknown(why), Row::new()));
-        Ok((self.progress.interpret(message, delivery, &reply), reply))
+        let (delivery, reply) =
+            answer.unwrap_or_else(|why| (Delivery::Unknown(why), Reply::default()));
+        Ok((self.progress.interpret(message, delivery, &reply.row), reply))
     }
 
     fn failed_without_fault(&self, message: usize, why: &str) -> Error {
