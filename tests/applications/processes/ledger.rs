@@ -328,7 +328,10 @@ mod wide {
             project.edit("app.toml", "SEEDED = 5", &format!("{variable}, LOCATION = '/home'"));
             let reasons = sweep(&project, "correct", &AFTER_COMMITS, 3);
             assert!(reasons.contains("other-1.1 is redirected to /home"), "{reasons}");
-            assert!(reasons.contains(&format!("it changes {output}, so if")), "{reasons}");
+            assert!(reasons.contains(&format!("its change of {output} could")), "{reasons}");
+            let record = &project.records()[0];
+            let outputs = &record.application().unwrap().outputs;
+            assert!(outputs.iter().all(|it| it.definition.is_empty()), "none may be proposed");
         }
     }
 

@@ -9,7 +9,6 @@
 //! | the same | the same, apart from a list of all their ids | they are filtered out or overwritten |
 //! | the same | different | their loss could not be seen: inconclusive |
 
-use super::redirects::only_redirected;
 use crate::compare::comparison::RunComparison;
 use crate::expect::{places, stores};
 use crate::plan::ReferenceVariation;
@@ -76,10 +75,10 @@ pub fn blind_spot(comparison: &RunComparison, is_deterministic: bool) -> Option<
         let passing = with(&traces, Trace::Passing);
         control = check.control(&passing[..passing.len().min(1)]);
     }
-    if let Control::Blind(why) = control {
-        return Some(why);
+    match control {
+        Control::Blind(why) => Some(why),
+        Control::Shows | Control::Harmless => None,
     }
-    (0..comparison.application.inputs.len()).find_map(|input| only_redirected(comparison, input))
 }
 
 /// Of these messages, the last one for each request of a flow.

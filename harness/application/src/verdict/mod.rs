@@ -135,7 +135,7 @@ fn record_as_it_is(judged: &ApplicationRun, id: RunId) -> Record {
                 order: &[],
                 has_known_order: false,
             };
-            let (outputs, mut doubts) = judge_outputs(&comparison, &faults, &mut section);
+            let (mut outputs, mut doubts) = judge_outputs(&comparison, &faults, &mut section);
             doubts.retain(|doubt| evidence.reference_problem.as_ref() != Some(doubt));
             evidence.undecided.extend(doubts);
             let discovered = run.plan.application.as_ref().map(|plan| &plan.discovered);
@@ -143,6 +143,13 @@ fn record_as_it_is(judged: &ApplicationRun, id: RunId) -> Record {
             evidence.undecided.extend(discovered.iter().flat_map(|it| it.unreadable.clone()));
             if evidence.reference_problem.is_none() {
                 evidence.reference_problem = blind_spot(&comparison, spec.deterministic);
+            }
+            if evidence.reference_problem.is_none()
+                && let Some(why) = redirects::only_redirected(&comparison)
+            {
+                evidence.reference_problem = Some(why);
+                // Once pasted into the scenario, a session or a counter would count as its work.
+                outputs.iter_mut().for_each(|output| output.result.definition.clear());
             }
             section.unwatched = match discovered {
                 Some(found) => found.unwatched.clone(),

@@ -32,7 +32,11 @@ type RowCounts = BTreeMap<Row, u64>;
 
 /// Why no run can hold, if an input that should write is always redirected and shows no work. Each
 /// request of a flow counts as an input.
-pub fn only_redirected(comparison: &RunComparison, number: usize) -> Option<String> {
+pub fn only_redirected(comparison: &RunComparison) -> Option<String> {
+    (0..comparison.application.inputs.len()).find_map(|input| doubt_about(comparison, input))
+}
+
+fn doubt_about(comparison: &RunComparison, number: usize) -> Option<String> {
     let RunComparison { application, expectation, .. } = comparison;
     let input = &application.inputs[number];
     let Destination::Http { method, .. } = &input.destination else { return None };
@@ -71,12 +75,19 @@ pub fn only_redirected(comparison: &RunComparison, number: usize) -> Option<Stri
             Err(why) => lack = format!("a run that would show its work has failed ({why})"),
         }
     }
-    let remedy = if is_login_page(location) { "give its input a `login`" } else { "correct it" };
+    let finding = match how_to_confirm_work(comparison, &doubtful) {
+        Some(advice) => format!("{advice}; otherwise"),
+        None => format!("{lack};"),
+    };
+    let remedy = if is_login_page(location) {
+        "give its input a `login`"
+    } else {
+        "correct its path, its body or its `login`"
+    };
     Some(format!(
-        "even without a fault, {} is redirected to {location}, and {lack}; {remedy}, or {}{}",
+        "even without a fault, {} is redirected to {location}, and {finding} {remedy}, or {}",
         first.id,
-        how_to_allow_refusal(application, first),
-        how_to_confirm_work(comparison, &doubtful).unwrap_or_default()
+        how_to_allow_refusal(application, first)
     ))
 }
 
@@ -92,8 +103,8 @@ fn how_to_confirm_work(comparison: &RunComparison, changed: &BTreeSet<usize>) ->
         _ => "NAME".to_string(),
     };
     Some(format!(
-        "; it changes {}, so if that is its work and no session, counter or log, write \
-         {name}.guarantee = \"exactly-once\" in [discovered]",
+        "its change of {} could be that of a session, a counter or a log; if it is its work, write \
+         `{name}.guarantee = \"exactly-once\"` in [discovered]",
         list(names)
     ))
 }
