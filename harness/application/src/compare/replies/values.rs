@@ -83,7 +83,7 @@ impl MessageReplies<'_> {
         };
         let doubt = if self.check.comparison.with_unknown_form.contains(&self.message) {
             Some(super::forms::DOUBT)
-        } else if is_constant {
+        } else if is_constant && column != PAGE {
             Some("no input changes that field, so it may only describe the process or the attempt")
         } else {
             self.doubt_about(reply, &column, repeats)
