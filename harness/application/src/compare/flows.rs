@@ -56,12 +56,21 @@ fn reason(comparison: &RunComparison, message: usize) -> String {
     let id = &application.messages[message].id;
     let error_of = |message: usize| sent[message].error.as_deref().unwrap_or("no answer");
     let earlier = application.earlier_in_flow(message);
+    let may_be_cut = |earlier: &usize| {
+        sent[*earlier].attempts() == 1 && run.application.unframed_replies.contains(earlier)
+    };
+    let follows_cut_reply = earlier.iter().any(may_be_cut);
     match earlier.into_iter().find(|earlier| sent[*earlier].acknowledged_ns.is_none()) {
         Some(failed) => format!(
             "{id} was never sent, because {} was refused after a fault ({}); let a repeated request \
              get its first reply, or write `resend = false` if a client may give up then",
             application.messages[failed].id,
             error_of(failed)
+        ),
+        None if sent[message].attempts() == 0 && follows_cut_reply => format!(
+            "{id} was never sent after a fault ({}); that reply has no Content-Length, so the fault \
+             may have cut it short; let the program send that header",
+            error_of(message)
         ),
         None if sent[message].attempts() == 0 => format!(
             "{id} was never sent after a fault ({}); let a repeated request get its first reply",

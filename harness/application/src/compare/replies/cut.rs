@@ -13,12 +13,14 @@ pub const DOUBT: &str = "it has no Content-Length, so the fault may have cut it 
 
 pub const REMEDY: &str = "let the program send that header";
 
-/// Whether a reply of a run to a message may be cut, as the reply of the run `right` shows.
-pub fn may_be_cut(run: &Recorded, right: &Recorded, message: usize) -> bool {
+/// Which of the replies of a run to a message may be cut, as the reply of the run `right` shows.
+pub fn places(run: &Recorded, right: &Recorded, message: usize) -> Vec<usize> {
     let usual = right.application.replies.get(&message).and_then(|replies| replies.first());
-    let mut replies = run.application.replies.get(&message).into_iter().flatten();
-    run.application.unframed_replies.contains(&message)
-        && usual.is_some_and(|usual| replies.any(|reply| may_be_beginning(reply, usual)))
+    let Some(usual) = usual.filter(|_| run.application.unframed_replies.contains(&message)) else {
+        return Vec::new();
+    };
+    let replies = run.application.replies.get(&message).into_iter().flatten().enumerate();
+    replies.filter(|(_, reply)| may_be_beginning(reply, usual)).map(|(place, _)| place).collect()
 }
 
 /// Whether a reply could be the beginning of the usual one. Generated values may differ, so only the

@@ -22,12 +22,14 @@ use super::copies::PossibleCopies;
 use crate::expect::shape::OutputShape;
 use crate::plan::ReferenceVariation;
 use crate::rows::differences::MisplacedRow;
-use crate::rows::state::OutputState;
+use crate::rows::state::{OutputState, RowSlot};
 use aftermath_core::application::Row;
 use aftermath_core::application::cells::{STATUS, graphql_error, has_graphql_data};
 use aftermath_core::workload::Recorded;
 use shape::{ReplyShape, replies_to};
+use std::collections::BTreeSet;
 use std::sync::Arc;
+use ties::Field;
 
 /// A reply that the reference run does not explain.
 struct WrongReply {
@@ -152,12 +154,13 @@ impl ReplyCheck<'_> {
                     observed,
                     expected,
                 };
-                let mut found = Vec::from_iter(own.broken_tie(&steady)?);
-                if self.is_leading() {
-                    found.extend(own.wrong_values()?);
-                }
-                if cut::may_be_cut(run, &right, message) {
+                let mut found = own.wrong(&steady)?;
+                let cut = cut::places(run, &right, message);
+                if !cut.is_empty() {
                     found.iter_mut().for_each(|wrong| wrong.doubt = Some(cut::DOUBT));
+                    let whole = own.replies.iter().enumerate().filter(|(at, _)| !cut.contains(at));
+                    let replies = whole.map(|(_, reply)| reply.clone()).collect();
+                    all.extend(MessageReplies { replies, ..own }.wrong(&steady)?);
                 }
                 all.extend(found);
             }
@@ -255,6 +258,15 @@ fn accepts(run: &Recorded, message: usize) -> bool {
 }
 
 impl MessageReplies<'_> {
+    /// All that is wrong with these replies. Ties are checked between the `steady` places.
+    fn wrong(&self, steady: &BTreeSet<(Field, RowSlot)>) -> Result<Vec<WrongReply>, String> {
+        let mut found = Vec::from_iter(self.broken_tie(steady)?);
+        if self.check.is_leading() {
+            found.extend(self.wrong_values()?);
+        }
+        Ok(found)
+    }
+
     /// The run in which each message is sent as often as it was in the judged one; `None` if this
     /// message was sent only once.
     fn repeating_run(&self) -> Result<Option<Arc<Recorded>>, String> {
