@@ -208,8 +208,8 @@ pub struct RequestTable {
     /// Its headers. Those of a flow also have the `headers` of their input.
     pub headers: Fields,
     /// Not for a login. Whether this request may always be redirected without effect, or get `errors`
-    /// beside some `data`. The last request of a flow may then be refused in any way. An edit that the
-    /// flow later overwrites or deletes is no effect, and neither is a cookie.
+    /// beside some `data`. The last request of a flow may then be refused in any way. A cookie is no
+    /// effect, and neither is an edit that stores none of its texts and is later overwritten.
     pub may_be_refused: bool,
 }
 

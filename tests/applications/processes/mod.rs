@@ -18,6 +18,7 @@
 //! | `packed` | outputs in gzip files, whole and torn |
 //! | `unwatched` | outputs that miss data, and discovered ones |
 //! | `ledger` | bugs that show only in a discovered output or in a reply |
+//! | `redirects` | requests that are redirected, with and without doing their work |
 //! | `recipe` | the cache of a recipe's data |
 //! | `migrations` | tasks that run once, unless a copy of the disks cannot replace them |
 //! | `images/` | nodes and servers from container images, and their cache |
@@ -50,6 +51,7 @@ mod races;
 mod recipe;
 mod recoveries;
 mod recovery_times;
+mod redirects;
 mod refusals;
 mod resends;
 mod resuming;

@@ -17,6 +17,7 @@ from urllib.parse import parse_qs
 
 IS_BUGGY = bool(os.environ.get("BUGGY"))
 SEEDED = int(os.environ.get("SEEDED", "5"))
+IN_PROGRESS = []
 
 
 def connect():
@@ -156,6 +157,17 @@ def declined(db, ref, n):
     return {"error": "declined"} if IS_BUGGY and n == 2 and Path("restarted").exists() else {"ref": ref}
 
 
+def crossed(db, ref, _):
+    """If two copies overlap, the buggy design tells one of them nothing and the other a wrong order."""
+    IN_PROGRESS.append(ref)
+    is_second = IN_PROGRESS.count(ref) > 1
+    db.execute("insert or ignore into orders values (?)", [ref])
+    if IS_BUGGY and is_second:
+        return {"ref": "another"}
+    IN_PROGRESS.remove(ref)
+    return {} if IS_BUGGY and ref in IN_PROGRESS else {"ref": ref}
+
+
 def limit(db, ref, n):
     """The second order is refused. The buggy design takes its mark for a sign that it is done."""
     if n != 2:
@@ -184,13 +196,17 @@ class Api(BaseHTTPRequestHandler):
             connect().execute("insert into sessions values (?, 'guest')", [str(uuid.uuid4())])
         if os.environ.get("COUNTED") and self.path.startswith("/private"):
             connect().execute("update products set stock = stock + 1 where sku = 1")
-        if os.environ.get("REMEMBERED") and self.path.startswith("/private"):
+        if os.environ.get("REMEMBERED") == "in a file" and self.path.startswith("/private"):
+            save("session.json", body.decode())
+        if os.environ.get("REMEMBERED") == "in a table" and self.path.startswith("/private"):
             session = json.dumps({"old_input": json.loads(body)})
             connect().execute("insert into sessions values (?, ?)", [str(uuid.uuid4()), session])
         if os.environ.get("NEEDS_VISIT") and self.path == "/draft" and "visit=" not in self.headers.get("Cookie", ""):
             return self.answer(403, None)
         if os.environ.get("AUDIT"):
-            logged = {"path": self.path, "method": "POST", "body": body.decode()}[os.environ["AUDIT"]]
+            parts = {"path": self.path, "route": self.path[1:], "method": "POST", "body": body.decode()}
+            parts["line"] = f"POST {self.path[1:]}"
+            logged = parts[os.environ["AUDIT"]]
             connect().execute("insert into audit (text) values (?)", [logged])
         if self.path == "/login":
             return self.answer(200, {"token": "made-up-token"})

@@ -6,12 +6,14 @@
 //!
 //! | the redirect | shows that the request has worked |
 //! |---|---|
-//! | tells the client to come back, as `/login?next=/pay` does for `/pay` | never |
-//! | leads to a login page otherwise, as after signing up | if a value of its body is stored or removed |
+//! | tells the client to come back, as `/login?next=/pay` does for `/pay`, or a login page for itself | never |
+//! | leads to a login page otherwise, as after signing up | if a value of its own is stored or removed |
 //! | leads elsewhere | also if it changes an output that is written, or guaranteed exactly once |
 //!
 //! A run that ends with the request is compared with one that ends before it. What later requests do
 //! with its cookie is therefore not taken for its work.
+
+mod values;
 
 use super::untested::how_to_allow_refusal;
 use crate::compare::comparison::RunComparison;
@@ -22,16 +24,17 @@ use aftermath_core::claims::Claims;
 use aftermath_core::workload::Recorded;
 use aftermath_record::words::list;
 use percent_encoding::percent_decode_str;
-use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
+use values::{all_values, cells_with, own_values};
 
-const TELLING_LENGTH_MIN: usize = 3;
+const HOW_TO_MAKE_VALUE_OWN: &str = "a log could store the same values of it; if storing them is its \
+                                     work, put `{id}` into one of them";
 
 /// How often an output has each row, as it is compared.
 type RowCounts = BTreeMap<Row, u64>;
 
-/// Why no run can hold, if an input that should write is always redirected and shows no work. Each
-/// request of a flow counts as an input.
+/// Why no run can hold, if an input that should write is redirected and shows no work. Each request of
+/// a flow counts as an input.
 pub fn only_redirected(comparison: &RunComparison) -> Option<String> {
     (0..comparison.application.inputs.len()).find_map(|input| doubt_about(comparison, input))
 }
@@ -44,39 +47,44 @@ fn doubt_about(comparison: &RunComparison, number: usize) -> Option<String> {
         return None;
     }
     let all = 0..application.messages.len();
-    let own = Vec::from_iter(all.filter(|it| application.messages[*it].input == number));
-    let first = &application.messages[*own.first()?];
+    let own = all.filter(|it| application.messages[*it].input == number);
     let replies = &expectation.plain.application.replies;
-    let answered = own.iter().filter_map(|it| Some((*it, replies.get(it)?.first()?)));
-    let answered = Vec::from_iter(answered);
-    let locations: Option<Vec<&String>> =
-        answered.iter().map(|(_, reply)| cells::redirect_of(reply)).collect();
-    let location = *locations?.first()?;
+    let answered = Vec::from_iter(own.filter_map(|it| Some((it, replies.get(&it)?.first()?))));
+    let (first, location) = answered.iter().find_map(|(message, reply)| {
+        Some((&application.messages[*message], cells::redirect_of(reply)?))
+    })?;
 
-    let mut candidates = answered
-        .iter()
-        .filter(|(message, reply)| !asks_to_come_back(&application.messages[*message], reply))
-        .map(|(message, reply)| Request {
-            comparison,
-            message: *message,
-            leads_to_login: cells::redirect_of(reply).is_some_and(|it| is_login_page(it)),
-        });
+    // A page beside such redirects may be the form again, with a complaint.
+    let not_redirected = answered.iter().find(|(_, reply)| cells::redirect_of(reply).is_none());
+    let mut redirected = answered.iter().filter(|(message, reply)| {
+        cells::redirect_of(reply).is_some()
+            && !asks_to_come_back(&application.messages[*message], reply)
+    });
+    // Each costs reference runs, so these stand for all. Work of one shows that the code is reached.
+    let samples = [redirected.next(), redirected.next_back(), not_redirected];
     let mut doubtful = BTreeSet::new();
+    let mut stores_shared_value = false;
     let mut lack = "no output shows that it has worked".to_string();
-    // Each costs reference runs, so the first and the last stand for all.
-    for request in [candidates.next(), candidates.next_back()].into_iter().flatten() {
-        match request.changes() {
-            Ok(changes) if changes.iter().any(|change| request.is_work(change)) => return None,
-            Ok(changes) if !request.leads_to_login => {
-                let changed = changes.iter().filter(|change| change.before != change.after);
-                doubtful.extend(changed.map(|change| change.output));
+    for (message, reply) in samples.into_iter().flatten() {
+        let leads_to_login = cells::redirect_of(reply).is_some_and(|it| is_login_page(it));
+        let request = Request { comparison, message: *message, method, leads_to_login };
+        let changes = request.changes().unwrap_or_else(|why| {
+            lack = format!("a run that would show its work has failed ({why})");
+            Vec::new()
+        });
+        for change in &changes {
+            if request.is_work(change) {
+                return None;
             }
-            Ok(_) => {}
-            Err(why) => lack = format!("a run that would show its work has failed ({why})"),
+            stores_shared_value |= request.stores(&all_values(request.sent()), change);
+            if !leads_to_login && change.before != change.after {
+                doubtful.insert(change.output);
+            }
         }
     }
     let finding = match how_to_confirm_work(comparison, &doubtful) {
         Some(advice) => format!("{advice}; otherwise"),
+        None if stores_shared_value => format!("{HOW_TO_MAKE_VALUE_OWN}; otherwise"),
         None => format!("{lack};"),
     };
     let remedy = if is_login_page(location) {
@@ -109,13 +117,14 @@ fn how_to_confirm_work(comparison: &RunComparison, changed: &BTreeSet<usize>) ->
     ))
 }
 
-/// Whether a redirect has the page of the request in its query, or only corrects its scheme, its host
-/// or its last slash.
+/// Whether a redirect has the page of the request in its query, only corrects its scheme, its host or
+/// its last slash, or leads a login back to its own page.
 fn asks_to_come_back(request: &Message, reply: &Row) -> bool {
     let Some(location) = cells::redirect_of(reply) else { return false };
-    let is_moved = reply[cells::STATUS] == "301" && is_address_of(location, request);
+    let is_repeated = (reply[cells::STATUS] == "301" || is_login_page(location))
+        && is_address_of(location, request);
     let mut values = location.split(['?', '&']).skip(1).filter_map(|pair| pair.split_once('='));
-    is_moved || values.any(|(_, value)| is_address_of(value, request))
+    is_repeated || values.any(|(_, value)| is_address_of(value, request))
 }
 
 /// Whether a path or a URL leads to the page of a request.
@@ -135,10 +144,11 @@ fn is_address_of(address: &str, request: &Message) -> bool {
     path.starts_with('/') && is_same
 }
 
-/// One message that is answered with a redirect.
+/// One message of an input that is answered with redirects.
 struct Request<'a> {
     comparison: &'a RunComparison<'a>,
     message: usize,
+    method: &'a str,
     leads_to_login: bool,
 }
 
@@ -158,14 +168,28 @@ impl Request<'_> {
         Ok(pairs.map(|(output, (before, after))| Change { output, before, after }).collect())
     }
 
+    fn sent(&self) -> &Message {
+        &self.comparison.application.messages[self.message]
+    }
+
+    /// Whether a change adds or removes one of these values.
+    fn stores(&self, values: &[String], change: &Change) -> bool {
+        let source = &self.comparison.outputs()[change.output].source;
+        cells_with(values, source, &change.before) != cells_with(values, source, &change.after)
+    }
+
     fn is_work(&self, change: &Change) -> bool {
         let Change { output, before, after } = change;
-        let sent = values(&self.comparison.application.messages[self.message]);
-        if cells_with(&sent, before) != cells_with(&sent, after) {
+        let definition = &self.comparison.outputs()[*output];
+        let telling = match definition.source {
+            // No log is kept by mail to an address from the form.
+            Source::Mails(_) => all_values(self.sent()),
+            _ => own_values(self.comparison.application, self.message),
+        };
+        if self.stores(&telling, change) {
             return true;
         }
         // Users also write "at-least-once" for a log, because a resent request is logged twice.
-        let definition = &self.comparison.outputs()[*output];
         let is_data = !definition.is_discovered || definition.claims == Claims::ExactlyOnce;
         is_data
             && !self.leads_to_login
@@ -205,50 +229,21 @@ impl Request<'_> {
 
     /// Whether a row has the path of the request as a word.
     fn is_log_entry(&self, row: &Row) -> bool {
-        let request = &self.comparison.application.messages[self.message];
         let is_separator = |letter: char| letter.is_whitespace() || letter == '"';
-        let words = row.values().flat_map(|cell| cell.split(is_separator));
-        // Laravel logs a path without its first slash.
-        words
-            .filter(|word| !matches!(*word, "" | "/"))
-            .any(|word| is_address_of(word, request) || is_address_of(&format!("/{word}"), request))
+        let is_path = |word: &str| word != "/" && is_address_of(word, self.sent());
+        // Laravel logs a path without its first slash. After other words, that may be ordinary text.
+        let lacks_slash = |word: &str| word != "/" && is_path(&format!("/{word}"));
+        row.values().any(|cell| {
+            let words = Vec::from_iter(cell.split(is_separator).filter(|word| !word.is_empty()));
+            words.iter().any(|word| is_path(word))
+                || lacks_slash(cell)
+                || words.array_windows().any(|[one, next]| *one == self.method && lacks_slash(next))
+        })
     }
 }
 
 fn size(rows: &RowCounts) -> u64 {
     rows.values().sum()
-}
-
-/// How many cells are one of these values. A session may keep a rejected form, but within a longer text
-/// or below a key of its own, so those do not count.
-fn cells_with(values: &[String], rows: &RowCounts) -> u64 {
-    let in_row = |row: &Row| {
-        row.iter().filter(|(column, cell)| !column.contains('.') && values.contains(cell)).count()
-    };
-    rows.iter().map(|(row, count)| in_row(row) as u64 * count).sum()
-}
-
-/// The values of the fields of a request's body, which is JSON, a form or a multipart form.
-fn values(request: &Message) -> Vec<String> {
-    let body = &request.body;
-    let of_json = cells::from_text(body.as_bytes()).into_values();
-    let of_form = body.split('&').filter_map(|pair| pair.split_once('='));
-    let of_form = of_form.map(|(_, value)| decoded(&value.replace('+', " ")));
-    let parts = body.split("\r\n--").filter_map(|part| part.split_once("\r\n\r\n"));
-    let of_parts = parts.map(|(_, content)| content.to_string());
-    // A copy of the whole body is a log.
-    of_json
-        .chain(of_form)
-        .chain(of_parts)
-        .filter(|value| value != body && is_telling(value))
-        .collect()
-}
-
-/// A short text, a number, `true` or `null` could be anywhere by chance.
-fn is_telling(text: &str) -> bool {
-    let json = serde_json::from_str(text);
-    text.len() >= TELLING_LENGTH_MIN
-        && !matches!(json, Ok(Value::Number(_) | Value::Bool(_) | Value::Null))
 }
 
 fn decoded(text: &str) -> String {
