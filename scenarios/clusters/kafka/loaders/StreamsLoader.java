@@ -19,9 +19,10 @@ import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.apache.kafka.common.utils.Time;
 import org.apache.kafka.streams.StreamsConfig;
-import org.springframework.boot.autoconfigure.kafka.KafkaProperties;
 import org.springframework.boot.context.config.ConfigDataEnvironmentPostProcessor;
 import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.boot.kafka.autoconfigure.KafkaConfigBuilder;
+import org.springframework.boot.kafka.autoconfigure.KafkaProperties;
 import org.springframework.core.env.MapPropertySource;
 import org.springframework.core.env.StandardEnvironment;
 
@@ -56,7 +57,7 @@ public class StreamsLoader {
                 "location", Map.of("spring.config.location", "file:" + folder + "/")));
         ConfigDataEnvironmentPostProcessor.applyTo(environment);
         var kafka = Binder.get(environment).bindOrCreate("spring.kafka", KafkaProperties.class);
-        return kafka.buildStreamsProperties(null);
+        return KafkaConfigBuilder.of(kafka).streams().build();
     }
 
     static Map<String, Object> read(Map<String, Object> given) {

@@ -30,7 +30,7 @@ FLINK = {
     "1.20.1": ["flink-conf.yaml", "config.yaml"],
     "2.3.0": ["config.yaml"],
 }
-KAFKA = "4.3.1"
+KAFKA = "4.4.0"
 STREAMS_FILES = ["streams.properties", "application.yml", "application.properties"]
 
 UNITS_MS = {"ms": 1, "s": 1_000, "m": 60_000, "h": 3_600_000}

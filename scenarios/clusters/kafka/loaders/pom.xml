@@ -33,13 +33,13 @@
         </dependency>
         <dependency>
           <groupId>org.springframework.boot</groupId>
-          <artifactId>spring-boot-autoconfigure</artifactId>
-          <version>3.5.6</version>
+          <artifactId>spring-boot-kafka</artifactId>
+          <version>4.2.0</version>
         </dependency>
         <dependency>
           <groupId>org.springframework.kafka</groupId>
           <artifactId>spring-kafka</artifactId>
-          <version>3.3.10</version>
+          <version>4.2.0</version>
           <exclusions>
             <exclusion>
               <groupId>org.apache.kafka</groupId>
@@ -50,7 +50,7 @@
         <dependency>
           <groupId>org.yaml</groupId>
           <artifactId>snakeyaml</artifactId>
-          <version>2.4</version>
+          <version>2.7</version>
         </dependency>
       </dependencies>
     </profile>
