@@ -222,13 +222,6 @@ impl<'s> Settings<'s> {
         }
     }
 
-    /// Rejects the first of these settings that the file has, without showing its value.
-    pub fn reject_key(&mut self, names: Names, message: &str, help: &str) {
-        if let Some(span) = self.find(names).and_then(|entry| entry.span.clone()) {
-            self.errors.push(error_at(self.source, span.start..span.start, message, help));
-        }
-    }
-
     pub fn error_of_file(&self, message: String, help: String) -> Diagnostic {
         Diagnostic { help: Some(help), ..whole(self.source.file, message) }
     }

@@ -166,13 +166,12 @@ fn guarantee(settings: &mut Settings) -> Guarantee {
 
 fn group(settings: &mut Settings) -> Group {
     if settings.word(&["group.protocol"], "classic", &[&["classic"], &["streams"]]) == "streams" {
-        let message =
-            "Kafka Streams does not start with a static member and `group.protocol=streams`";
-        settings.reject_key(
-            STATIC_MEMBER,
-            message,
-            "remove this key, or use the protocol `classic`",
-        );
+        if settings.has(STATIC_MEMBER) {
+            settings.warn(
+                "Before version 4.4, Kafka Streams does not start with a static member and \
+                 group.protocol=streams.",
+            );
+        }
         let because = "the brokers decide it under group.protocol=streams";
         settings.ignore(&[STANDBYS, SESSION, HEARTBEAT].concat(), because);
         settings.assume(
