@@ -9,6 +9,7 @@ mod files_2f82e5d7;
 mod files_3457ea28;
 mod files_7a4027f5;
 mod files_ab02119;
+mod files_c9289e31;
 mod files_f5b96282;
 mod kept;
 mod programs;
@@ -165,6 +166,7 @@ fn every_released_command_has_its_flags() {
         ("7a4027f5", 11),
         ("3457ea28", 8),
         ("2f82e5d7", 10),
+        ("c9289e31", 12),
     ];
     for (commit, commands) in releases {
         let release = Release::copy(commit);

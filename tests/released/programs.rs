@@ -61,6 +61,11 @@ mod of_3457ea28;
 #[path = "2f82e5d7/programs/mod.rs"]
 mod of_2f82e5d7;
 
+#[rustfmt::skip]
+#[allow(deprecated, unused, clippy::all)]
+#[path = "c9289e31/programs/operator.rs"]
+mod of_c9289e31;
+
 fn after_machine_loss(strategy: StrategyEntry) -> Status {
     let scratch = Scratch::new("released-strategy");
     let fault = "[[fault]]\nmachine-loss = { node = 'count' }\nat = '150ms'\n";
