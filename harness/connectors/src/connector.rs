@@ -27,9 +27,20 @@ pub struct Context {
 #[derive(Clone, Debug)]
 pub struct Mount {
     pub node: String,
-    /// That path, with a slash at its end.
+    /// That path, with a slash at its end. It may start with `$HERE` or `$HOME`.
     pub target: String,
     pub folder: PathBuf,
+    /// Set for a folder of the machine, which all nodes share. `node` is then empty.
+    pub cover: Option<Cover>,
+}
+
+/// What tells the files of a run from the other files in a folder of the machine.
+#[derive(Clone, Debug)]
+pub struct Cover {
+    /// A folder with only what the run has changed. A device stands for a removed file.
+    pub changes: PathBuf,
+    /// The folders in which some nodes have files of their own instead of the machine's.
+    pub hidden: Vec<PathBuf>,
 }
 
 /// Why a message was not acknowledged. Each text says what the other side did.

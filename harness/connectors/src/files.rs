@@ -18,6 +18,9 @@ use std::path::{Path, PathBuf};
 
 pub const SHARED_PREFIX: &str = "$RUN/";
 
+/// The starts of the paths that belong to no single node.
+const SHARED_PREFIXES: [&str; 3] = [SHARED_PREFIX, "$HERE/", "$HOME/"];
+
 pub struct Files {
     nodes: Vec<String>,
     /// The columns that the output names.
@@ -34,7 +37,8 @@ impl Files {
     }
 
     /// The folders in which the nodes write, each with the start of the paths that they know its files
-    /// by. Only a discovered output can have an absolute path.
+    /// by. Only a discovered output can have an absolute path. The folders of the machine come last,
+    /// because one of them contains all others.
     pub fn folders(&self) -> Vec<(String, PathBuf)> {
         let Context { nodes_folder, shared_folder, mounts, .. } = &self.context;
         let mut folders = Vec::new();
@@ -44,12 +48,15 @@ impl Files {
             folders.extend(own.map(|mount| (mount.target.clone(), mount.folder.clone())));
         }
         folders.push((SHARED_PREFIX.to_string(), shared_folder.clone()));
+        let of_machine = mounts.iter().filter(|mount| mount.cover.is_some());
+        folders.extend(of_machine.map(|mount| (mount.target.clone(), mount.folder.clone())));
         folders
     }
 
     /// The files that match a pattern, sorted by their paths.
     pub fn matching(&self, pattern: &str) -> io::Result<Vec<PathBuf>> {
-        let is_of_node = !pattern.starts_with('/') && !pattern.starts_with(SHARED_PREFIX);
+        let is_of_node =
+            !pattern.starts_with('/') && !SHARED_PREFIXES.iter().any(|it| pattern.starts_with(it));
         let mut found = BTreeSet::new();
         for (start, folder) in self.folders() {
             if let Some(relative) = pattern.strip_prefix(&start)
@@ -59,6 +66,9 @@ impl Files {
                 find(&folder, &parts, &mut found)?;
             }
         }
+        let covers = self.context.mounts.iter().flat_map(|mount| &mount.cover);
+        let hidden = Vec::from_iter(covers.flat_map(|cover| &cover.hidden));
+        found.retain(|path| !hidden.iter().any(|folder| path.starts_with(folder)));
         // Only a discovered output has the links that lead to no file.
         Ok(found.into_iter().filter(|path| self.is_discovered || path.is_file()).collect())
     }
@@ -99,11 +109,10 @@ impl Files {
         self.folders().into_iter().find_map(below).unwrap_or_else(|| path.display().to_string())
     }
 
-    /// The path of a file within the folder of its node, or within the shared one.
+    /// The path of a file within the folder of its node, or within a shared one.
     fn relative<'a>(&self, path: &'a Path) -> &'a Path {
-        let of_nodes = self.nodes.iter().map(|node| self.context.nodes_folder.join(node));
-        let mut folders = of_nodes.chain([self.context.shared_folder.clone()]);
-        folders.find_map(|folder| path.strip_prefix(folder).ok()).unwrap_or(path)
+        let mut folders = self.folders().into_iter();
+        folders.find_map(|(_, folder)| path.strip_prefix(folder).ok()).unwrap_or(path)
     }
 
     /// The path of a file within its folder, without the words that may be numbers, times or ids.
@@ -122,6 +131,9 @@ impl Files {
     pub fn place(&self, pattern: &str) -> String {
         if pattern.starts_with(SHARED_PREFIX) {
             return "in the shared folder".to_string();
+        }
+        if SHARED_PREFIXES.iter().any(|prefix| pattern.starts_with(prefix)) {
+            return "on this machine or among the changes of the run".to_string();
         }
         format!("in the folder of {}", self.nodes.join(" or "))
     }

@@ -2,19 +2,20 @@
 
 use crate::connector::{Connector, Context};
 use crate::file_contents::read_contents;
-use crate::files::{Files, SHARED_PREFIX, unreadable};
+use crate::file_list::FileList;
+use crate::files::{Files, SHARED_PREFIX};
+use crate::pattern;
 use crate::sql::postgres::split_database;
 use crate::sql::sqlite::Sqlite;
-use crate::{libraries, pattern};
 use aftermath_core::application::{
-    Application, Destination, Input, Inventory, Output, Source, Store,
+    Application, Destination, Input, Inventory, Output, Row, Source, Store,
 };
 use aftermath_core::cluster::ClusterSpec;
 use aftermath_core::ids;
 use std::collections::{BTreeMap, BTreeSet};
-use std::fs::{self, File};
-use std::io::{self, ErrorKind, Read};
-use std::path::{Path, PathBuf};
+use std::fs::File;
+use std::io::{ErrorKind, Read};
+use std::path::Path;
 
 const SQLITE_MAGIC: &[u8; 16] = b"SQLite format 3\0";
 
@@ -28,7 +29,8 @@ pub fn inventory(
     let mut all = Stores::default();
     let mut failures = Vec::new();
     // Several roles may mount one folder, and all have the shared one.
-    let mut seen = BTreeSet::from([context.shared_folder.clone()]);
+    let output = Output::new("files", &[], Source::Files(String::new()));
+    let mut seen = BTreeSet::from_iter(Files::new(&output, context).folders());
     for role in &spec.roles {
         let nodes = spec.expand(&role.name);
         let mut stores = Vec::new();
@@ -38,16 +40,18 @@ pub fn inventory(
         if nodes.iter().all(|node| spec.any_server_at(node).is_none()) {
             let output = Output::new("files", &nodes, Source::Files(String::new()));
             let mut folders = Files::new(&output, context).folders();
-            folders.retain(|(_, folder)| seen.insert(folder.clone()));
-            stores = in_folders(&output, &folders, context, &mut failures);
+            folders.retain(|folder| seen.insert(folder.clone()));
+            let files = FileList::in_folders(&output, &folders, &mut failures);
+            stores = stores_of(&output, files, context, &mut failures);
         }
         for store in stores {
             add(&mut all, Store { on: role.name.clone(), nodes: nodes.clone(), ..store });
         }
     }
     let shared = [(SHARED_PREFIX.to_string(), context.shared_folder.clone())];
-    let output = Output::new("files", &[], Source::Files(String::new()));
-    for store in in_folders(&output, &shared, context, &mut failures) {
+    let mut files = FileList::in_folders(&output, &shared, &mut failures);
+    files.add_changes_to_machine(context, &mut failures);
+    for store in stores_of(&output, files, context, &mut failures) {
         add(&mut all, store);
     }
     let mut all = all.list;
@@ -93,20 +97,13 @@ fn add(all: &mut Stores, store: Store) {
     }
 }
 
-/// The tables of the SQLite files in some of the [folders](Files::folders) of an output, and the other
-/// files there.
-fn in_folders(
+/// The tables of the SQLite files in a list, and the other files there.
+fn stores_of(
     output: &Output,
-    folders: &[(String, PathBuf)],
+    FileList { mut files, removed }: FileList,
     context: &Context,
     failures: &mut Vec<String>,
 ) -> Vec<Store> {
-    let mut files = Vec::new();
-    for (start, folder) in folders {
-        if let Err(error) = list_files(folder, start, &mut files) {
-            failures.push(format!("the files of {} ({error})", output.nodes.join(", ")));
-        }
-    }
     files.sort();
     let databases = files.iter().filter(|(_, path)| is_sqlite(path));
     let databases: BTreeSet<&str> = databases.map(|(name, _)| name.as_str()).collect();
@@ -123,31 +120,15 @@ fn in_folders(
             Err(error) => failures.push(format!("the file {shown} ({error})")),
         }
     }
+    for shown in removed.iter().filter(|name| !is_of_database(name)) {
+        let name = ids::without_ids(shown);
+        let row = Row::from([("removed".to_string(), shown.clone())]);
+        stores.push(Store::of_rows(&name, Source::Files(name.clone()), &[row]));
+    }
     for file in databases {
         stores.extend(listed(&mut Sqlite::new(output, file, context), file, failures));
     }
     stores
-}
-
-/// Collects the files below a folder, hidden ones too, each with its path as a program knows it.
-fn list_files(folder: &Path, start: &str, files: &mut Vec<(String, PathBuf)>) -> io::Result<()> {
-    let entries = match fs::read_dir(folder) {
-        Err(error) if error.kind() == ErrorKind::NotFound => return Ok(()),
-        entries => entries.map_err(|error| unreadable(folder, error))?,
-    };
-    for entry in entries {
-        let entry = entry?;
-        let name = entry.file_name().to_string_lossy().into_owned();
-        let kind = entry.file_type()?;
-        if libraries::has_file(&name) {
-            continue;
-        } else if kind.is_dir() {
-            list_files(&entry.path(), &format!("{start}{name}/"), files)?;
-        } else if kind.is_file() || kind.is_symlink() {
-            files.push((format!("{start}{name}"), entry.path()));
-        }
-    }
-    Ok(())
 }
 
 fn is_sqlite(path: &Path) -> bool {

@@ -32,6 +32,7 @@ mod connector;
 mod cookies;
 mod delimited;
 mod file_contents;
+mod file_list;
 mod file_rows;
 mod files;
 mod http;
@@ -50,7 +51,7 @@ mod stand_ins;
 pub mod tls;
 
 pub use append::open_input_file;
-pub use connector::{Connector, Context, Mount, Reply, SendError, Skips};
+pub use connector::{Connector, Context, Cover, Mount, Reply, SendError, Skips};
 pub use cookies::Cookie;
 pub use http::blanks::Known;
 pub use http::errors::{OrderedError, refused_keys};

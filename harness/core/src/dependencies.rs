@@ -29,7 +29,8 @@ pub struct FileListing {
     pub is_partial: bool,
     /// Whether a task has set the date of a file or a setting of a server, which no snapshot keeps.
     pub has_uncopied_result: bool,
-    /// The files that they have created, removed or opened for writing.
+    /// The files that they have created, removed or opened for writing. Only those in `pass_through`
+    /// count, here and below, because no other change reaches the machine.
     written: BTreeSet<PathBuf>,
     /// The paths at which they have done more than to append.
     #[serde(default)]
@@ -135,11 +136,6 @@ impl Dependencies {
         changed.find(|path| read.contains(path) && !path.is_dir() && !is_own(path)).map(|it| &**it)
     }
 
-    /// The files of the machine that the programs have created or changed, and that are still there.
-    pub fn written_files(&self) -> impl Iterator<Item = &Path> {
-        self.written.iter().map(PathBuf::as_path).filter(|path| path.is_file())
-    }
-
     /// A file that the programs replace, or append to and read, so that it may carry state from run to run.
     pub fn file_with_state(&self) -> Option<&Path> {
         let read = self.files.keys().chain(&self.unsteady).filter(|it| it.access != Access::Looked);
@@ -179,7 +175,8 @@ impl Dependencies {
     }
 }
 
-fn is_bytecode(path: &Path) -> bool {
+/// Whether a path is in a folder in which Python keeps its byte code.
+pub fn is_bytecode(path: &Path) -> bool {
     path.iter().any(|part| part == BYTECODE)
 }
 

@@ -12,6 +12,7 @@ use crate::thread::Origin;
 use crate::world::World;
 use aftermath_core::dependencies::MachineChange;
 use aftermath_core::finding::Access;
+use aftermath_interpose::trace::Edit;
 use aftermath_interpose::trace::arch::calls::*;
 use aftermath_interpose::trace::step::{Filter, Tracee};
 use std::path::PathBuf;
@@ -86,30 +87,45 @@ impl World {
         {
             self.supervisor.link_to(call.host, target);
         }
-        for (path, change) in changes(call) {
-            if let Some(path) = path {
-                self.supervisor.change_file(call.host, path, change);
-            }
+        self.report_edits(call);
+        if let Some((path, change)) = change_of_attributes(call) {
+            self.supervisor.change_file(call.host, path, change);
         }
         if let Some(host) = call.host
             && sets_given_date(call)
         {
             self.supervisor.note_given_date(host);
         }
-        // It matters whether a folder that a task has made is still there.
-        let new_folder = match call.number {
-            SYS_mkdir => path_at(call, AT_FDCWD, 0),
-            SYS_mkdirat => path_at(call, call.int(0), 1),
-            _ => None,
-        };
-        if let Some(path) = new_folder {
-            self.supervisor.use_file(call.host, path, Access::Looked);
-        }
         if takes_path(call.number)
             && !is_fstat(call)
             && let Some(path) = first_path(call)
         {
             self.supervisor.use_file(call.host, path, access(call));
+        }
+    }
+
+    /// Reports the files that a call is about to change by their names.
+    pub fn report_edits(&mut self, call: &Call) {
+        use MachineChange::{Append, MoveAway, Overwrite};
+        for edit in Edit::enter(call.thread, call.number, call.args) {
+            if let Some(host) = call.host {
+                self.supervisor.edit_file(host, call.thread.file("root").as_ref(), &edit);
+            }
+            let supervisor = &mut self.supervisor;
+            match edit {
+                Edit::Contents { path, is_append: true } => {
+                    supervisor.change_file(call.host, path, Append)
+                }
+                Edit::Contents { path, .. } | Edit::Name(path) => {
+                    supervisor.change_file(call.host, path, Overwrite);
+                }
+                // It matters whether a folder that a task has made is still there.
+                Edit::NewFolder(path) => supervisor.use_file(call.host, path, Access::Looked),
+                Edit::Move { from, to } => {
+                    supervisor.change_file(call.host, from, MoveAway);
+                    supervisor.change_file(call.host, to, Overwrite);
+                }
+            }
         }
     }
 
@@ -155,28 +171,17 @@ fn open_flags(call: &Call) -> Option<c_int> {
     }
 }
 
-/// The files that a call tries to change, as far as their paths can be read.
-fn changes(call: &Call) -> Vec<(Option<PathBuf>, MachineChange)> {
-    use MachineChange::{Append, Mode, MoveAway, Overwrite};
-    let by_name = |index| path_at(call, AT_FDCWD, index);
-    let in_folder = |index| path_at(call, call.int(index - 1), index);
-    let flags = open_flags(call).unwrap_or(0);
-    let writes = flags & (O_ACCMODE | O_CREAT) != 0;
+/// The file whose dates, mode or owner a call tries to set, if its path can be read.
+fn change_of_attributes(call: &Call) -> Option<(PathBuf, MachineChange)> {
+    use MachineChange::{Append, Mode};
+    let by_name = |change| Some((path_at(call, AT_FDCWD, 0)?, change));
+    let in_folder = |change| Some((path_at(call, call.int(0), 1)?, change));
     match call.number {
-        _ if writes && flags & O_APPEND != 0 => vec![(first_path(call), Append)],
-        _ if writes => vec![(first_path(call), Overwrite)],
-        SYS_creat | SYS_truncate | SYS_unlink | SYS_rmdir => vec![(by_name(0), Overwrite)],
-        SYS_unlinkat => vec![(in_folder(1), Overwrite)],
-        SYS_link | SYS_symlink => vec![(by_name(1), Overwrite)],
-        SYS_linkat => vec![(in_folder(3), Overwrite)],
-        SYS_symlinkat => vec![(in_folder(2), Overwrite)],
-        SYS_rename => vec![(by_name(0), MoveAway), (by_name(1), Overwrite)],
-        SYS_renameat | SYS_renameat2 => vec![(in_folder(1), MoveAway), (in_folder(3), Overwrite)],
-        SYS_utime | SYS_utimes => vec![(by_name(0), Append)],
-        SYS_futimesat | SYS_utimensat => vec![(in_folder(1), Append)],
-        SYS_chmod | SYS_chown | SYS_lchown => vec![(by_name(0), Mode)],
-        SYS_fchmodat | SYS_fchmodat2 | SYS_fchownat => vec![(in_folder(1), Mode)],
-        _ => Vec::new(),
+        SYS_utime | SYS_utimes => by_name(Append),
+        SYS_futimesat | SYS_utimensat => in_folder(Append),
+        SYS_chmod | SYS_chown | SYS_lchown => by_name(Mode),
+        SYS_fchmodat | SYS_fchmodat2 | SYS_fchownat => in_folder(Mode),
+        _ => None,
     }
 }
 

@@ -15,18 +15,13 @@ use crate::thread::Origin;
 use crate::watchers::lock;
 use crate::world::World;
 use aftermath_core::points::{FileChange, Side};
+use aftermath_interpose::trace;
 use aftermath_interpose::trace::arch::calls::*;
 use aftermath_interpose::trace::step::Tracee;
 use aftermath_service::network::IpSocket;
 use rustix::fs::fstat;
-use std::ffi::OsString;
-use std::os::unix::ffi::OsStringExt;
 use std::os::unix::fs::MetadataExt;
 use std::path::PathBuf;
-
-/// A path is read in pieces that end at multiples of this, so that none crosses into a page that
-/// is not mapped.
-const PIECE: u64 = 256;
 
 impl World {
     /// Wraps a new socket of the network, with a tap if the supervisor watches points.
@@ -254,19 +249,10 @@ fn extent_of(call: &Call, fd: c_int, count: u64, earlier_length: u64) -> Option<
 
 /// The path of an open file, as its host sees it. A file that has no name any more has none.
 pub fn path_of(call: &Call, fd: c_int) -> Option<PathBuf> {
-    let link = if fd == AT_FDCWD { "cwd".to_string() } else { format!("fd/{fd}") };
-    let path = std::fs::read_link(call.thread.file(&link)).ok()?;
-    (!path.to_string_lossy().ends_with(" (deleted)")).then_some(path)
+    trace::path_of(call.thread, fd)
 }
 
 /// The absolute form of the path in an argument, which may be relative to the folder `dirfd`.
 pub fn path_at(call: &Call, dirfd: c_int, index: usize) -> Option<PathBuf> {
-    let mut bytes = Vec::new();
-    while !bytes.contains(&0) {
-        let at = call.pointer(index) + bytes.len() as u64;
-        bytes.extend(call.read_bytes(at, (PIECE - at % PIECE) as usize).ok()?);
-    }
-    bytes.truncate(bytes.iter().position(|byte| *byte == 0)?);
-    let path = PathBuf::from(OsString::from_vec(bytes));
-    if path.is_absolute() { Some(path) } else { Some(path_of(call, dirfd)?.join(path)) }
+    trace::path_at(call.thread, dirfd, call.pointer(index))
 }

@@ -8,7 +8,7 @@ use aftermath_core::dependencies::MachineChange;
 use aftermath_core::finding::Access;
 use aftermath_core::points::FileChange;
 use aftermath_core::start::StartCost;
-use aftermath_interpose::trace::{Begun, Clock, Cut, SyncCall};
+use aftermath_interpose::trace::{Begun, Clock, Cut, Edit, SyncCall};
 use aftermath_service::network::Network;
 use std::collections::BTreeSet;
 use std::fs::File;
@@ -79,6 +79,13 @@ pub trait Supervisor {
 
     /// Takes such a path that is to be changed.
     fn change_file(&mut self, host: Option<usize>, path: PathBuf, change: MachineChange);
+
+    /// Takes a call that is about to change a file by its name, from a process whose files are under
+    /// `root`. It is told of each rename, and of the other calls only if it watches files.
+    fn edit_file(&mut self, host: usize, root: &Path, edit: &Edit);
+
+    /// Learns whether a host could connect to the Unix socket at an absolute path.
+    fn note_unix_connection(&mut self, path: PathBuf, is_connected: bool);
 
     /// Learns that a host gives a file a date of its own choice.
     fn note_given_date(&mut self, host: usize);

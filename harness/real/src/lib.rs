@@ -16,6 +16,7 @@
 //! | module | contents |
 //! |---|---|
 //! | `os/` | process supervision, and cleanup that touches only the run's own processes |
+//! | `isolation/` | covers the machine's files with a copy-on-write layer, and closes its sockets |
 //! | `images/` | finds container images, and unpacks them into the cache |
 //! | `disk/` | the durable copies of a server's files, and what a power loss leaves of them |
 //! | `tracer` | runs an engine under the tracer, and tries whether this machine allows tracing |
@@ -32,6 +33,7 @@ mod error;
 #[cfg(any(test, feature = "fuzz"))]
 pub mod fuzz;
 mod images;
+mod isolation;
 mod os;
 mod pair;
 mod queues;

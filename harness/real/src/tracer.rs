@@ -180,7 +180,7 @@ fn run_engine(command: &mut Command, data: PathBuf, store: &Path) -> io::Result<
 fn trial(clocks: bool) -> io::Result<()> {
     let (exits, exited) = channel();
     let clock = Clock { step_ns: TRIAL_STEP_S as i64 * 1_000_000_000, ..Clock::default() };
-    let watch = Watch { syncs: true, clocks, waits: clocks };
+    let watch = Watch { syncs: true, clocks, waits: clocks, ..Watch::default() };
     let tracer = Tracer::start(watch, clock, Engine { disk: None, exits })?;
     let (output, writer) = io::pipe()?;
     let mut command = Command::new("/bin/sh");

@@ -219,7 +219,7 @@ pub struct OutputTable {
     /// Reads the rows of this query.
     pub sql: Option<String>,
     /// The SQLite file that `sql` queries instead of a server, relative to the folder of a node or
-    /// starting with `$RUN/`.
+    /// starting with `$RUN/`, `$HERE/` or `$HOME/`.
     pub sqlite: Option<String>,
     /// Reads this topic of Kafka.
     pub topic: Option<String>,
@@ -235,7 +235,7 @@ pub struct OutputTable {
     /// Reads this queue of RabbitMQ.
     pub queue: Option<String>,
     /// Reads the files that match this pattern, relative to the folder of a node or starting with
-    /// `$RUN/`: "out/*.jsonl".
+    /// `$RUN/`, `$HERE/` or `$HOME/`: "out/*.jsonl".
     pub files: Option<String>,
     /// Reads the rows that this script prints.
     pub command: Option<String>,

@@ -11,6 +11,7 @@ const CLUSTER_KEYS: &[&str] = &[
     "action",
     "vars",
     "needs",
+    "pass_through",
     "here",
     "deterministic",
     "computing",

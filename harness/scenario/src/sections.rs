@@ -175,6 +175,10 @@ pub struct Run {
     pub needs_operator: NeedsOperator,
     /// The programs or files that a cluster needs, each with how to install it.
     pub needs: BTreeMap<String, String>,
+    /// Files, folders and Unix sockets of this machine that real programs use as they are. Changes to
+    /// them outlive the run, and no fault reaches them. A path is absolute, starts with "~/", or is
+    /// relative to `$HERE`.
+    pub pass_through: Vec<String>,
     /// The input that the source emits.
     #[schemars(required, extend("x-instead" = ["workload", "nodes", "servers", "inputs", "outputs"]))]
     pub input: Option<Input>,

@@ -261,6 +261,7 @@ fn add_cluster(run: &mut Run, spec: &ClusterSpec, source: &ClusterSource) {
     run.action = spec.actions.iter().map(ActionTable::of).collect();
     run.needs = spec.needs.clone();
     run.needs.retain(|name, _| !source.needs_of_recipes.contains(name));
+    run.pass_through = spec.pass_through.clone();
     run.deterministic = spec.deterministic;
     run.computing = spec.computing.map(ComputingTable::of);
     run.needs_operator = spec.needs_operator;

@@ -13,6 +13,8 @@ fn shop_with_task(script: &str, condition: &str) -> Project {
          [[nodes]]\nafter = ['task']\nsetup = '''{condition}'''"
     );
     project.edit("shop.toml", "[[nodes]]", &roles);
+    fs::create_dir(project.folder.at("kept")).unwrap();
+    project.pass_through("shop.toml", "kept");
     project
 }
 
@@ -21,13 +23,13 @@ fn exit_of_sweep_is(project: &Project, code: i32) -> Ran {
     project.aftermath(&[&["sweep", "shop.toml"][..], &options].concat()).exits(code)
 }
 
-const NOTE: &str = "echo ran >>$HERE/runs.txt";
+const NOTE: &str = "echo ran >>$HERE/kept/runs.txt";
 
 /// Counts the runs of a task in one sweep, which must say so if the task is repeated.
 fn runs_of_task(script: &str, condition: &str) -> usize {
     let project = shop_with_task(&format!("{NOTE}; {script}"), condition);
     let printed = exit_of_sweep_is(&project, 0).unwrapped();
-    let runs = text_of(&project.folder.at("runs.txt")).lines().count();
+    let runs = text_of(&project.folder.at("kept/runs.txt")).lines().count();
     assert_eq!(printed.contains("is repeated"), runs > 1, "{runs} runs of {script}:\n{printed}");
     runs
 }
@@ -37,6 +39,13 @@ fn runs_of_task(script: &str, condition: &str) -> usize {
 fn a_task_runs_once_and_the_clock_goes_on_from_its_end() {
     let is_fresh = "age=$(($(date +%s) - $(cat $RUN/at))); test $age -ge 0 -a $age -le 3";
     assert_eq!(runs_of_task("sleep 9; date +%s >$RUN/at", is_fresh), 1);
+}
+
+#[test]
+#[ignore = "gate"]
+fn what_a_task_writes_beside_the_code_is_in_every_run() {
+    let is_as_left = "test $(cat $HERE/made/state) = new; echo used >$HERE/made/state";
+    assert_eq!(runs_of_task("mkdir $HERE/made; echo new >$HERE/made/state", is_as_left), 1);
 }
 
 #[test]
@@ -73,16 +82,16 @@ mod wide {
         exit_of_sweep_is(&project, 2);
         project.folder.write("task.sh", NOTE);
         exit_of_sweep_is(&project, 0);
-        assert_eq!(text_of(&project.folder.at("runs.txt")), "ran\n");
+        assert_eq!(text_of(&project.folder.at("kept/runs.txt")), "ran\n");
     }
 
     #[test]
     #[ignore = "wide"]
     fn a_task_runs_again_if_a_folder_that_it_has_made_is_gone() {
-        let project = shop_with_task("mkdir $HERE/uploads", "test -d $HERE/uploads");
+        let project = shop_with_task("mkdir $HERE/kept/uploads", "test -d $HERE/kept/uploads");
         for _ in 0..2 {
             exit_of_sweep_is(&project, 0);
-            fs::remove_dir(project.folder.at("uploads")).unwrap();
+            fs::remove_dir(project.folder.at("kept/uploads")).unwrap();
         }
     }
 
@@ -90,10 +99,11 @@ mod wide {
     #[ignore = "wide"]
     fn a_task_whose_result_no_copy_keeps_runs_every_time() {
         for (script, condition) in [
+            ("rm $HERE/shop.toml", "test ! -e $HERE/shop.toml"),
             ("mkfifo $RUN/pipe", "test -p $RUN/pipe"),
             ("(sleep 1; touch $RUN/late) &", "sleep 2; test -e $RUN/late"),
             ("touch -d '40 days ago' $RUN/old", "find $RUN/old -mtime +30 | grep -q old"),
-            (": >$HERE/state", "test ! -s $HERE/state; echo used >$HERE/state"),
+            (": >$HERE/kept/state", "test ! -s $HERE/kept/state; echo used >$HERE/kept/state"),
         ] {
             assert!(runs_of_task(script, condition) > 3, "{script}");
         }

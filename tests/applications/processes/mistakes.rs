@@ -81,13 +81,3 @@ mod wide {
         super::assert_flood_is_stopped("os.write(2, b'cannot connect\\n' * 50)");
     }
 }
-
-#[test]
-#[ignore = "gate"]
-fn a_program_that_writes_outside_its_folder_gets_a_warning() {
-    let project = Project::impatient_shop();
-    let command = ["sweep", "shop.toml", "--case", "correct", "--limit", "1"];
-    assert!(!project.aftermath(&command).exits(0).stderr.contains("warning"));
-    project.edit("shop.toml", "exec python3", "echo key >$HERE/authorized_keys; exec python3");
-    project.aftermath(&command).exits(0).complains("authorized_keys on this machine");
-}

@@ -24,6 +24,8 @@
 //! | `images/` | nodes and servers from container images, and their cache |
 //! | `mistakes` | the errors for an application that cannot be judged |
 //! | `machine` | the errors on a machine that cannot sweep |
+//! | `isolation` | a run leaves the machine's files and sockets alone |
+//! | `layer` | data in `$HOME` or beside the code takes faults, and is discovered |
 //! | `merging` | equal faults at reads, which share one run |
 //! | `resuming` | sweeps that are cut short, and go on unless the program has changed |
 //! | `skipping` | runs that skip the start of the programs |
@@ -35,7 +37,9 @@
 mod consumer;
 mod flows;
 mod images;
+mod isolation;
 mod known_findings;
+mod layer;
 mod ledger;
 mod long_faults;
 mod machine;

@@ -73,6 +73,12 @@ impl Project {
         self.folder.write(file, text.replace(old, new));
     }
 
+    /// Lets the programs of a scenario change a path of the project.
+    pub fn pass_through(&self, file: &str, path: &str) {
+        let text = text_of(&self.folder.at(file));
+        self.folder.write(file, format!("pass_through = ['{path}']\n{text}"));
+    }
+
     /// A command that runs in the folder, with a cache of its own.
     pub fn command(&self, program: &str) -> Command {
         let mut command = command(program);

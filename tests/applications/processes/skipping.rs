@@ -136,6 +136,9 @@ mod wide {
         for start in [r#"echo . >>"$HERE/log"; cat "$HERE/log""#, r#"echo . >"$HERE/log""#] {
             let project = starter();
             project.edit("app.toml", "exec ", &format!("{start}; exec "));
+            sweep(&project, &ALWAYS).exits(0).complains("runs skipped the start");
+            project.folder.write("log", "");
+            project.pass_through("app.toml", "log");
             sweep(&project, &ALWAYS).exits(0).complains("log, which outlives a run");
         }
     }

@@ -78,6 +78,8 @@ pub struct ClusterSpec {
     pub vars: BTreeMap<String, String>,
     /// Programs, or absolute paths of files, that must exist, each with how to install it.
     pub needs: BTreeMap<String, String>,
+    /// The paths of the machine that programs can really change or connect to, as the scenario has them.
+    pub pass_through: Vec<String>,
     /// Runs in the first node after `setup`, and prints the version of the system.
     pub version_from: Option<String>,
     /// Whether all processes run in virtual time, so that a seed gives the same run every time.

@@ -4,11 +4,10 @@
 #![allow(non_upper_case_globals)]
 
 use super::arch::calls::*;
+use super::edits::read_path;
 use super::syncs::{Description, Scope, SyncCall, descriptor};
 use super::tracee::{Call, Tracee};
-use std::ffi::OsStr;
 use std::io;
-use std::os::unix::ffi::OsStrExt;
 use std::path::{Path, PathBuf};
 
 /// The calls that write through a descriptor.
@@ -22,10 +21,6 @@ pub(super) const WRITES: [c_long; 8] = [
     SYS_splice,
     SYS_copy_file_range,
 ];
-
-/// A path is read in pieces that end at multiples of this, so that none reaches into a page that is
-/// not mapped.
-const PIECE: u64 = 256;
 
 /// A write that is durable when it returns, because its descriptor has `O_DSYNC` or `O_SYNC`, or
 /// because the call has `RWF_DSYNC` or `RWF_SYNC`. It covers only the pages that it touches.
@@ -114,7 +109,7 @@ impl Cut {
     pub fn enter(tracee: Tracee, number: c_long, args: [u64; 6]) -> io::Result<Option<Cut>> {
         let path = match number {
             SYS_ftruncate => descriptor(tracee, args[0] as i64),
-            SYS_truncate => read_path(tracee, args[0])?,
+            SYS_truncate => openable_path(tracee, args[0])?,
             _ => return Ok(None),
         };
         Ok(Some(Cut { path, length: args[1] }))
@@ -122,16 +117,8 @@ impl Cut {
 }
 
 /// The path at this address of a thread, in a form that the tracer can open.
-fn read_path(tracee: Tracee, mut address: u64) -> io::Result<PathBuf> {
-    let mut bytes = Vec::new();
-    while !bytes.contains(&0) && bytes.len() < PATH_MAX as usize {
-        let mut piece = vec![0; (PIECE - address % PIECE) as usize];
-        tracee.read_bytes(address, &mut piece)?;
-        address += piece.len() as u64;
-        bytes.extend(piece);
-    }
-    let text = bytes.split(|byte| *byte == 0).next().unwrap_or_default();
-    let path = Path::new(OsStr::from_bytes(text));
+fn openable_path(tracee: Tracee, address: u64) -> io::Result<PathBuf> {
+    let path = read_path(tracee, address)?;
     Ok(match path.strip_prefix("/") {
         Ok(relative) => Path::new(&tracee.file("root")).join(relative),
         Err(_) => Path::new(&tracee.file("cwd")).join(path),

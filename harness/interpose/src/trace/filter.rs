@@ -1,6 +1,7 @@
 //! The seccomp filter that stops a traced thread at the calls of interest.
 
 use super::arch::calls::*;
+use super::edits;
 use super::vdso::OWN_CALL;
 use super::waits::{FUTEX_COMMAND, FUTEX_LOCK_PI2};
 use crate::bpf::{ARCH, ARGS, AUDIT_ARCH, NUMBER, answer, jump, load, rule};
@@ -11,6 +12,8 @@ use std::io;
 pub struct Watch {
     /// The calls that make files durable, and those that cut them.
     pub syncs: bool,
+    /// The calls that change a file by its name.
+    pub edits: bool,
     /// Reading the clock, and waiting until a time of the wall clock.
     pub clocks: bool,
     /// All other waits too, as a clock that drifts needs.
@@ -23,6 +26,10 @@ pub(super) fn program(watch: Watch) -> Vec<sock_filter> {
     // The tracer reports a program of another architecture, whose calls have other numbers.
     let start = [load(ARCH), jump(BPF_JEQ, AUDIT_ARCH, 1, 0), answer(SECCOMP_RET_TRACE)];
     let mut rules = vec![start.to_vec(), vec![load(NUMBER)]];
+    // Only the first rule for a call counts.
+    if watch.edits {
+        rules.extend(edit_rules());
+    }
     if watch.syncs {
         rules.extend(sync_rules());
     }
@@ -33,6 +40,15 @@ pub(super) fn program(watch: Watch) -> Vec<sock_filter> {
     rules.push(rule(&[SYS_io_uring_setup], &[answer(SECCOMP_RET_ERRNO | ENOSYS as u32)]));
     rules.push(vec![answer(SECCOMP_RET_ALLOW)]);
     rules.concat()
+}
+
+fn edit_rules() -> Vec<Vec<sock_filter>> {
+    vec![
+        stop(&[SYS_openat], &[has_flag(2, O_DSYNC | edits::WRITE_FLAGS)]),
+        stop(&[SYS_open], &[has_flag(1, O_DSYNC | edits::WRITE_FLAGS)]),
+        stop(&[SYS_creat, SYS_openat2, SYS_truncate], &[]),
+        stop(&edits::OF_NAMES, &[]),
+    ]
 }
 
 fn sync_rules() -> Vec<Vec<sock_filter>> {

@@ -10,6 +10,7 @@
 //! | `tracee` | the registers and the memory of a stopped thread |
 //! | `syncs` | the calls that make files durable |
 //! | `changes` | the writes that are syncs too, and the calls that cut files |
+//! | `edits` | the calls that change a file by its name |
 //! | `clock`, `vdso`, `waits` | a clock of the processes' own: its value, reading it, waiting for it |
 //! | `fork` | starting a process without loading a program |
 //! | `container` | changes of user that only seem to happen, and commands that join a container |
@@ -21,6 +22,7 @@ pub mod arch;
 mod changes;
 mod clock;
 pub mod container;
+mod edits;
 mod filter;
 mod fork;
 #[cfg(all(any(target_arch = "x86_64", target_arch = "aarch64"), target_env = "gnu"))]
@@ -33,6 +35,7 @@ mod waits;
 
 pub use changes::{Cut, SynchronousWrite};
 pub use clock::Clock;
+pub use edits::{Edit, path_at, path_of};
 pub use filter::Watch;
 pub use fork::fork;
 pub use syncs::{Begun, Scope, SyncCall};

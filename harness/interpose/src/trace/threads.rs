@@ -2,6 +2,7 @@
 
 use super::changes::{self, Cut, SynchronousWrite};
 use super::clock::Clock;
+use super::edits::{self, Edit};
 use super::filter::Watch;
 use super::syncs::{self, Begun, Entered, SyncCall};
 use super::tracee::{Call, Tracee};
@@ -38,7 +39,7 @@ pub trait Observer: Send + 'static {
     /// Takes the start of a sync, which covers what has been written until now.
     ///
     /// # Errors
-    /// An error of its own, which is passed to [`Observer::failed`], as for the next two methods.
+    /// An error of its own, which is passed to [`Observer::failed`], as for the next three methods.
     fn begin_sync(&mut self, sync: &SyncCall) -> io::Result<Begun>;
 
     /// Takes the end of the sync with this [`Begun::ticket`], just before its call returns.
@@ -46,6 +47,11 @@ pub trait Observer: Send + 'static {
 
     /// Takes a call that has set the length of a file.
     fn note_cut(&mut self, cut: &Cut) -> io::Result<()>;
+
+    /// Takes a call that is about to change a file by its name, if [`Watch::edits`] is set.
+    fn note_edit(&mut self, _edit: &Edit) -> io::Result<()> {
+        Ok(())
+    }
 
     /// A traced thread, or another child of this process, has ended.
     fn exited(&mut self, id: u32, status: ExitStatus);
@@ -84,6 +90,7 @@ pub(super) struct Threads<O> {
     vdso: Option<Vdso>,
     /// Whether a file has ever been opened with `O_DSYNC`. Until then, writes need no closer look.
     has_synchronous_files: bool,
+    watches_edits: bool,
     observer: O,
 }
 
@@ -117,7 +124,14 @@ impl<O: Observer> Threads<O> {
                 return Err(io::Error::last_os_error());
             }
         }
-        Ok(Threads { all: BTreeMap::new(), clock, vdso, has_synchronous_files: false, observer })
+        Ok(Threads {
+            all: BTreeMap::new(),
+            clock,
+            vdso,
+            has_synchronous_files: false,
+            watches_edits: watch.edits,
+            observer,
+        })
     }
 
     pub fn run(mut self, orders: &Receiver<Order>) -> ! {
@@ -233,6 +247,14 @@ impl<O: Observer> Threads<O> {
             }
             let write = SynchronousWrite::enter(tracee, number, call.args)?;
             return Ok(write.map_or(State::Running, State::Writing));
+        }
+        if self.watches_edits {
+            for edit in Edit::enter(tracee, number, call.args) {
+                self.observer.note_edit(&edit)?;
+            }
+            if edits::OF_NAMES.contains(&number) {
+                return Ok(State::Running);
+            }
         }
         if let Some(cut) = Cut::enter(tracee, number, call.args)? {
             return Ok(State::Cutting(cut));

@@ -187,6 +187,12 @@ impl World {
         if self.yields_first(call) {
             return Ok(Outcome::Blocked(OnSignal::KeepsWaiting));
         }
+        // A supervisor that watches files has been told already.
+        if [SYS_rename, SYS_renameat, SYS_renameat2].contains(&call.number)
+            && !self.supervisor.watches_files()
+        {
+            self.report_edits(call);
+        }
         Ok(Outcome::Done(self.run_and_note_cut(call)?))
     }
 

@@ -9,10 +9,14 @@ use crate::call::{Call, OnSignal, Outcome, Result, refuse};
 use crate::file::{File, Kind, PassedSocket, WRITABLE};
 use crate::stream::Stream;
 use crate::world::World;
+use aftermath_interpose::trace::path_of;
 use libc::*;
 use rustix::net::sockopt::{Timeout, socket_domain, socket_protocol, socket_type};
 use rustix::net::{AddressFamily, SocketType};
+use std::ffi::OsStr;
 use std::mem::offset_of;
+use std::os::unix::ffi::OsStrExt;
+use std::path::PathBuf;
 use std::sync::Arc;
 
 impl World {
@@ -41,6 +45,12 @@ impl World {
     /// when that ends, so it tries again and again.
     fn connect_locally(&mut self, call: &Call, file: &File, stream: &Stream) -> Result {
         let result = self.try_in_kernel(call, stream)?;
+        if call.host.is_some()
+            && let Some(path) = socket_path(call)
+        {
+            let is_refused = [ECONNREFUSED, ENOENT].iter().any(|error| result == i64::from(-error));
+            self.supervisor.note_unix_connection(path, !is_refused);
+        }
         if file.blocks(0) {
             Ok(self.retry_if_busy(call, result, OnSignal::Restarts))
         } else {
@@ -151,6 +161,16 @@ impl World {
         self.passed
             .retain(|passed| self.processes.values().any(|process| process.host == passed.host));
     }
+}
+
+/// The absolute path to which a call connects; `None` for an abstract address or another family.
+fn socket_path(call: &Call) -> Option<PathBuf> {
+    let address = call
+        .read_bytes(call.pointer(1), (call.uint(2) as usize).min(size_of::<sockaddr_un>()))
+        .ok()?;
+    let name = address.strip_prefix(&(AF_UNIX as sa_family_t).to_ne_bytes())?;
+    let name = name.split(|byte| *byte == 0).next().filter(|name| !name.is_empty())?;
+    Some(path_of(call.thread, AT_FDCWD).unwrap_or_default().join(OsStr::from_bytes(name)))
 }
 
 /// The descriptors that a finished call has sent or received with `SCM_RIGHTS`.

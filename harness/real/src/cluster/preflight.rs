@@ -2,7 +2,7 @@
 
 use super::faults::{Family, Needs};
 use super::host::topology;
-use super::sandbox::layout;
+use super::sandbox::{layout, machine_cover};
 use crate::error::{Error, Result};
 use crate::tracer;
 use aftermath_core::cluster::{
@@ -23,6 +23,7 @@ pub fn check_scenario(spec: &ClusterSpec, plan: &WorkloadPlan) -> Result<()> {
     }
     plan.faults.iter().try_for_each(|fault| check_fault(spec, fault))?;
     check_bind_mounts(spec)?;
+    machine_cover::passed_paths(spec)?;
     check_private(spec)
 }
 

@@ -3,7 +3,8 @@
 //!
 //! | sign | consequence |
 //! |---|---|
-//! | a node writes outside its disk | a note, and a doubt once a fault relies on that disk |
+//! | a node writes where a fault of its disk does not reach | a doubt |
+//! | another host writes one of the files that such a fault hits | a doubt |
 //! | an operation succeeds while no node runs | a doubt |
 //! | a fault hits a node that nobody talks to | the fault counts as without effect |
 //! | a tracer misses a call | an error |
@@ -14,9 +15,11 @@ use super::node::layer::Written;
 use super::run::Run;
 use super::sandbox::layout;
 use crate::error::{Error, Result};
+use crate::isolation::{self, Places};
 use crate::os::identity::Identity;
 use crate::os::text::printable;
 use aftermath_core::check::Operation;
+use aftermath_core::dependencies::is_bytecode;
 use aftermath_core::faults::Effect;
 use aftermath_core::image::{Unpacked, VolumeSource};
 use std::collections::BTreeSet;
@@ -45,11 +48,44 @@ fn written_files(process: Identity) -> Vec<PathBuf> {
     open.filter_map(|link| fs::read_link(link).ok()).chain(mapped).collect()
 }
 
-/// A file of the machine that a node is writing, as a scenario would name it.
-pub fn file_outside(run: &Run, node: &Node) -> Option<String> {
+/// What a fault of a disk acts on.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Reach {
+    /// `$DIR` and the `private` folders.
+    OwnFolders,
+    /// Also the node's part of the layer over the machine, if the run follows who writes there.
+    Layer,
+}
+
+/// A file that a node writes beyond the reach of a fault, as a scenario would name it.
+pub fn file_outside(run: &Run, node: &Node, reach: Reach) -> Option<String> {
     if let Some(image) = node.role.unpacked() {
         return file_outside_volumes(node, image);
     }
+    let cover = PathBuf::from(layout::outside(layout::COVER));
+    let places = Places::read(&cover).ok()?;
+    let disk = node.disk.lock();
+    let layer = disk.part_of_layer().ok().flatten();
+    let is_reached = |file: &PathBuf| {
+        let is_own = layer.as_ref().is_some_and(|layer| layer.has_claimed(file));
+        reach == Reach::Layer && is_own && isolation::changed(&cover, file).exists()
+    };
+    let open = open_outside(node).into_iter().map(|file| places.without_alias(&file));
+    let mut files = BTreeSet::from_iter(open.filter(|file| !is_reached(file)));
+    if let Some(layer) = &layer {
+        files.extend(layer.passed_changes().iter().skip(disk.passed_before_load).cloned());
+    }
+    if reach == Reach::OwnFolders || layer.is_none() {
+        let may_be_own = |file: &&PathBuf| layer.as_ref().is_none_or(|it| it.has_claimed(file));
+        files.extend(
+            Written::over_machine().since(&disk.layer_before_load).filter(may_be_own).cloned(),
+        );
+    }
+    Some(run.without_folder(&printable(&files.first()?.display().to_string())))
+}
+
+/// The files outside its own folders that an installed program has open for writing.
+fn open_outside(node: &Node) -> Vec<PathBuf> {
     let mounts = &node.host.config.mounts;
     let here = PathBuf::from(layout::inside(layout::HERE));
     let private: Vec<PathBuf> = (mounts.private.iter())
@@ -61,13 +97,11 @@ pub fn file_outside(run: &Run, node: &Node) -> Option<String> {
         (is_kept || !is_own) && !private.iter().any(|folder| file.starts_with(folder))
     };
     // The first process is the agent.
-    let processes = node.running()?.processes().into_iter().skip(1);
-    let files: BTreeSet<PathBuf> = processes.flat_map(written_files).filter(is_outside).collect();
-    let file = files.first()?;
-    let relative =
-        [&run.spec.folder, &here].into_iter().find_map(|folder| file.strip_prefix(folder).ok());
-    let named = relative.map_or(file.clone(), |relative| Path::new("$HERE").join(relative));
-    Some(printable(&named.display().to_string()))
+    let processes = node.running().into_iter().flat_map(|it| it.processes()).skip(1);
+    processes
+        .flat_map(written_files)
+        .filter(|file| is_outside(file) && !is_bytecode(file))
+        .collect()
 }
 
 /// A file that a node from an image may have written during the load, and that is not on its disk. A
@@ -99,29 +133,47 @@ pub fn note_ignored_keys(run: &Run) {
     }
 }
 
-/// Notes the files outside their disks that nodes are writing. The load begins now.
-pub fn note_files_outside(run: &Run) {
+/// Remembers what the nodes have written outside their own folders. The load begins now.
+pub fn note_files_outside(run: &Run, relies_on_disks: bool) -> Result<()> {
     for node in &run.nodes {
+        let mut disk = node.disk.lock();
         if let Some(image) = node.role.unpacked() {
-            node.disk.lock().layer_before_load = Written::by(node.name(), image);
+            disk.layer_before_load = Written::by(node.name(), image);
+        } else if relies_on_disks {
+            disk.layer_before_load = Written::over_machine();
+            disk.passed_before_load =
+                disk.part_of_layer()?.map_or(0, |it| it.passed_changes().len());
         }
     }
-    let mut others = run.nodes.iter().filter(|node| node.role.image.is_none());
-    if let Some((node, file)) = others.find_map(|node| Some((node, file_outside(run, node)?))) {
+    Ok(())
+}
+
+/// Casts doubt on the run if this node, whose disk a fault hits, keeps data elsewhere.
+pub fn rely_on_disk(run: &Run, node: &Node, reach: Reach) {
+    if let Some(file) = file_outside(run, node, reach) {
         let name = node.name();
-        run.note(format!("{name} writes to {file}, which all nodes and runs share"));
+        run.doubt(match node.role.image {
+            Some(_) => format!(
+                "{name} writes to {file}, which no fault of its disk reaches; write its folder in \
+                 `volumes` without a source, or leave this fault out"
+            ),
+            None => format!(
+                "{name} writes to {file}, which this fault of its disk does not reach; point the \
+                 program at $DIR, or list that folder in `private`"
+            ),
+        });
     }
 }
 
-/// Casts doubt on the run if this node, whose disk a fault is about to hit, keeps data elsewhere.
-pub fn rely_on_disk(run: &Run, node: &Node) {
-    if let Some(file) = file_outside(run, node) {
-        let remedy = match node.role.image {
-            Some(_) => "write its folder in `volumes` without a source, or leave this fault out",
-            None => "point the server at $DIR, or list that folder in `private`",
-        };
-        let name = node.name();
-        run.doubt(format!("{name} writes to {file}, which no fault of its disk reaches; {remedy}"));
+/// Casts doubt on the run if a fault has spared a file of this node because another host writes it too.
+pub fn doubt_shared(run: &Run, node: &Node, file: Option<&Path>) {
+    if let Some(file) = file {
+        run.doubt(format!(
+            "{} and another host both write {}, so the fault could not take that file from one disk; \
+             give each node its own file, or move it to $RUN, which stands for a file server",
+            node.name(),
+            printable(&file.display().to_string())
+        ));
     }
 }
 

@@ -17,7 +17,7 @@ use super::durable::{Durable, Model};
 use super::entries::Changes;
 use super::names::{Id, Tree, unless_gone};
 use super::pages::{self, PAGE, differences};
-use aftermath_interpose::trace::{Cut, Scope, SyncCall};
+use aftermath_interpose::trace::{Cut, Edit, Scope, SyncCall};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, File};
 use std::io;
@@ -74,16 +74,33 @@ impl Device {
 
     /// Makes everything durable at once.
     pub fn flush(&mut self) -> io::Result<()> {
+        self.end_all_syncs()?;
+        self.durable.flush()
+    }
+
+    fn end_all_syncs(&mut self) -> io::Result<()> {
         while let Some(oldest) = self.in_flight.first() {
             self.end_sync(oldest.ticket)?;
         }
-        self.durable.flush()
+        Ok(())
+    }
+
+    /// Takes a call that is about to change a file by its name. The server's files are under `root`.
+    pub fn note_edit(&mut self, edit: &Edit, root: &Path) -> io::Result<()> {
+        let Some(layer) = &mut self.durable.layer else { return Ok(()) };
+        let taken = layer.claim(edit, root)?;
+        if self.durable.knows_any(&taken) {
+            // A sync in flight has the names without these, and would take them back at its end.
+            self.end_all_syncs()?;
+            self.durable.adopt(&taken)?;
+        }
+        Ok(())
     }
 
     /// Takes a call that has set the length of a file, which may be anywhere.
     pub fn note_cut(&mut self, cut: &Cut) -> io::Result<()> {
         // A file that has no identity has no copy either.
-        match fs::metadata(&cut.path).and_then(|file| Id::of(&file)) {
+        match fs::metadata(&cut.path).and_then(|file| self.durable.identify(&cut.path, &file)) {
             Ok(id) => {
                 self.resized.insert(id);
                 self.note_length(id, cut.length)
@@ -135,7 +152,8 @@ impl Device {
                     self.cover_journal(snapshot)?;
                 } else if about.is_dir() {
                     let tree = self.durable.settled_tree()?;
-                    snapshot.commit = Some(Commit { tree, folder: Some(Id::of(&about)?) });
+                    snapshot.commit =
+                        Some(Commit { tree, folder: Some(self.durable.identify(path, &about)?) });
                 }
             }
             SyncCall::Unlinked { inode, bytes, .. } => {
@@ -146,7 +164,7 @@ impl Device {
                 }
             }
             SyncCall::AsyncWrite(path) => {
-                let id = self.durable.lister.identify(path, &fs::metadata(path)?)?;
+                let id = self.durable.identify(path, &fs::metadata(path)?)?;
                 self.durable.keep_writes(id)?;
                 if model == Model::Ext4 {
                     self.cover_journal(snapshot)?;
@@ -251,7 +269,7 @@ impl Device {
         let file = File::open(path)?;
         let about = file.metadata()?;
         let length = about.len();
-        let id = self.durable.lister.identify(path, &about)?;
+        let id = self.durable.identify(path, &about)?;
         // Not every call that shortens a file is traced.
         self.note_length(id, length)?;
         let copy = self.durable.open_copy(id)?;

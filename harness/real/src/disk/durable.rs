@@ -1,7 +1,8 @@
 //! The store of what is durable: one file with all names, and a copy of each file's data. It also
 //! keeps what a loss of power must know and cannot see in the folders, such as unsynced truncations.
 
-use super::names::{Id, Lister, Names, Tree, unless_gone};
+use super::layer::Layer;
+use super::names::{Id, Kind, Lister, Names, Tree, unless_gone};
 use super::pages::{PAGE, differences};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
@@ -46,6 +47,8 @@ pub struct Durable {
     pub(super) names: Option<Names>,
     pub(super) cuts: Vec<UnsyncedCut>,
     pub(super) lister: Lister,
+    /// If it is set, its root is the last one.
+    pub(super) layer: Option<Layer>,
 }
 
 impl Durable {
@@ -53,7 +56,38 @@ impl Durable {
         fs::create_dir_all(&store)?;
         let names = read(&store.join(NAMES))?;
         let cuts = read(&store.join(CUTS))?.unwrap_or_default();
-        Ok(Durable { roots, store, names, cuts, lister: Lister::default() })
+        Ok(Durable { roots, store, names, cuts, lister: Lister::default(), layer: None })
+    }
+
+    /// Adds a host's part of the layer over the machine to the folders.
+    pub fn with_layer(mut self, layer: Option<Layer>) -> Durable {
+        self.roots.extend(layer.as_ref().map(Layer::root));
+        Durable { layer, ..self }
+    }
+
+    /// Whether a file that a server has opened is in its part of the layer.
+    pub fn is_in_layer(&self, path: &Path) -> bool {
+        let identify = |layer: &Layer| layer.identify(path, &fs::metadata(path).ok()?);
+        self.layer.as_ref().and_then(identify).is_some()
+    }
+
+    /// The identity of a file that a server has opened.
+    pub(super) fn identify(&mut self, path: &Path, about: &Metadata) -> io::Result<Id> {
+        match self.layer.as_ref().and_then(|layer| layer.identify(path, about)) {
+            Some(id) => Ok(id),
+            None => self.lister.identify(path, about),
+        }
+    }
+
+    /// Lists some of the folders. In the layer, a device stands for a removed file.
+    pub(super) fn tree(&mut self, roots: &[PathBuf]) -> io::Result<Tree> {
+        let layer = self.layer.as_ref().map(|layer| (layer, layer.root()));
+        self.lister.tree(roots, |folder, name, entry| match &layer {
+            Some((layer, root)) if folder.starts_with(root) => {
+                entry.kind != Kind::Other && !layer.leaves_out(&folder.join(name))
+            }
+            _ => true,
+        })
     }
 
     /// Whether a store has been flushed.
@@ -95,8 +129,9 @@ impl Durable {
     }
 
     /// Notes that a fault has stopped the server right after a write to a file.
-    pub fn note_last_write(&self, file: &Path) -> io::Result<()> {
-        fs::write(self.store.join(LAST_WRITE), Id::of(&fs::metadata(file)?)?.to_string())
+    pub fn note_last_write(&mut self, file: &Path) -> io::Result<()> {
+        let id = self.identify(file, &fs::metadata(file)?)?;
+        fs::write(self.store.join(LAST_WRITE), id.to_string())
     }
 
     /// Takes that back, because the server has gone on.
@@ -155,12 +190,13 @@ impl Durable {
     }
 
     pub(super) fn settled_tree(&mut self) -> io::Result<Tree> {
-        let mut tree = self.lister.tree(&self.roots)?;
+        let roots = self.roots.clone();
+        let mut tree = self.tree(&roots)?;
         for _ in 1..LISTINGS_MAX {
             if self.names.as_ref() == Some(&tree.names) {
                 break;
             }
-            let earlier = std::mem::replace(&mut tree, self.lister.tree(&self.roots)?);
+            let earlier = std::mem::replace(&mut tree, self.tree(&roots)?);
             if earlier == tree {
                 break;
             }

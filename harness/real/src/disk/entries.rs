@@ -13,7 +13,8 @@ use std::path::PathBuf;
 struct Change {
     folder: Id,
     name: OsString,
-    /// The path relative to its root.
+    root: Id,
+    /// The path relative to that root.
     path: PathBuf,
     before: Option<Entry>,
     after: Option<Entry>,
@@ -42,10 +43,10 @@ impl Changes {
     pub fn between(durable: &Names, now: &Tree) -> Changes {
         let mut folders = reachable(&now.names, &now.roots);
         let earlier = reachable(durable, &now.roots).into_iter();
-        folders.extend(earlier.filter(|(id, _)| !now.names.contains_key(id)));
+        folders.extend(earlier.filter(|(id, ..)| !now.names.contains_key(id)));
         let empty = Folder::new();
         let mut all = Vec::new();
-        for (folder, path) in folders {
+        for (folder, root, path) in folders {
             let old = durable.get(&folder).unwrap_or(&empty);
             let new = now.names.get(&folder).unwrap_or(&empty);
             let names: BTreeSet<&OsString> = old.keys().chain(new.keys()).collect();
@@ -53,6 +54,7 @@ impl Changes {
                 let mut change = Change {
                     folder,
                     name: name.clone(),
+                    root,
                     path: path.join(name),
                     before: old.get(name).cloned(),
                     after: new.get(name).cloned(),
@@ -116,8 +118,9 @@ impl Changes {
         self
     }
 
-    pub fn paths(&self) -> BTreeSet<PathBuf> {
-        self.all.iter().map(|change| change.path.clone()).collect()
+    /// The changed paths, each with the root to which it is relative.
+    pub fn paths(&self) -> impl Iterator<Item = (Id, &PathBuf)> {
+        self.all.iter().map(|change| (change.root, &change.path))
     }
 
     /// The names after these changes.
@@ -133,7 +136,7 @@ impl Changes {
             names.entry(folder).or_default().insert(name, entry);
         }
         let folders = reachable(&names, &self.roots).into_iter();
-        folders.map(|(id, _)| (id, names.remove(&id).unwrap_or_default())).collect()
+        folders.map(|(id, ..)| (id, names.remove(&id).unwrap_or_default())).collect()
     }
 }
 

@@ -16,12 +16,14 @@
 //! | `rebuild` | the folders after a loss of power |
 //! | `tears` | chooses which overwritten pages it keeps |
 //! | `setbacks` | says what that has done to each file |
+//! | `layer/` | the part of a node's disk that lies over the machine's files |
 //! | `damage` | corrupts or truncates a file |
 
 mod damage;
 mod device;
 mod durable;
 mod entries;
+mod layer;
 mod names;
 mod pages;
 mod rebuild;
@@ -34,5 +36,6 @@ mod tests;
 pub use damage::{corrupt, data_files, truncate};
 pub use device::Device;
 pub use durable::{Durable, Model};
+pub use layer::Layer;
 pub use rebuild::{Unsynced, lose_power};
 pub use remains::Remains;

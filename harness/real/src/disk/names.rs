@@ -26,6 +26,10 @@ impl Id {
         Ok(Id(file.dev(), file.ino(), born.as_nanos() as u64))
     }
 
+    pub fn on_device(self, device: u64) -> Id {
+        Id(device, self.1, self.2)
+    }
+
     pub fn inode(self) -> u64 {
         self.1
     }
@@ -58,22 +62,22 @@ pub type Folder = BTreeMap<OsString, Entry>;
 
 pub type Names = BTreeMap<Id, Folder>;
 
-/// The folders that can be reached from these, each with its path relative to its root. Their order
-/// depends only on the names, and not on inode numbers, which differ between runs.
-pub fn reachable(names: &Names, roots: &[Id]) -> Vec<(Id, PathBuf)> {
+/// The folders that can be reached from these, each with its root and its path relative to that. Their
+/// order depends only on the names, and not on inode numbers, which differ between runs.
+pub fn reachable(names: &Names, roots: &[Id]) -> Vec<(Id, Id, PathBuf)> {
     let mut found = Vec::new();
     let mut seen = BTreeSet::new();
-    let mut open: Vec<(Id, PathBuf)> = roots.iter().map(|root| (*root, PathBuf::new())).collect();
-    while let Some((id, path)) = open.pop() {
+    let mut open = Vec::from_iter(roots.iter().map(|root| (*root, *root, PathBuf::new())));
+    while let Some((id, root, path)) = open.pop() {
         if !seen.insert(id) {
             continue;
         }
         for (name, entry) in names.get(&id).into_iter().flatten() {
             if entry.kind == Kind::Folder {
-                open.push((entry.id, path.join(name)));
+                open.push((entry.id, root, path.join(name)));
             }
         }
-        found.push((id, path));
+        found.push((id, root, path));
     }
     found
 }
@@ -135,12 +139,18 @@ impl Lister {
         Id::of(file)
     }
 
-    /// The folders at and below these. Other threads of the server may be changing them.
-    pub fn tree(&mut self, roots: &[PathBuf]) -> io::Result<Tree> {
+    /// The folders at and below these, with the entries that are wanted. Other threads of the server
+    /// may be changing them.
+    pub fn tree(
+        &mut self,
+        roots: &[PathBuf],
+        is_wanted: impl Fn(&Path, &OsString, &Entry) -> bool,
+    ) -> io::Result<Tree> {
         let mut tree = Tree::default();
         let mut open = roots.to_vec();
         while let Some(path) = open.pop() {
-            let Some((id, folder)) = unless_gone(self.folder(&path))? else { continue };
+            let Some((id, mut folder)) = unless_gone(self.folder(&path))? else { continue };
+            folder.retain(|name, entry| is_wanted(&path, name, entry));
             let folders = folder.iter().filter(|(_, entry)| entry.kind == Kind::Folder);
             open.extend(folders.map(|(name, _)| path.join(name)));
             if roots.contains(&path) {
@@ -173,7 +183,7 @@ impl Lister {
         Ok((id, folder))
     }
 
-    fn entry(&mut self, path: &Path) -> io::Result<Entry> {
+    pub fn entry(&mut self, path: &Path) -> io::Result<Entry> {
         let about = path.symlink_metadata()?;
         let kind = match about.file_type() {
             kind if kind.is_file() => Kind::File,

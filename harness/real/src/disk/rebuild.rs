@@ -3,6 +3,7 @@
 
 use super::durable::{Durable, Model};
 use super::entries::Changes;
+use super::layer::Layer;
 use super::names::{Entry, Id, Kind, unless_gone};
 use super::pages::{PAGE, differences, reserved_length};
 use super::remains::Remains;
@@ -32,6 +33,8 @@ pub struct Unsynced {
     pub kept: BTreeSet<PathBuf>,
     /// What has happened to files, beyond the loss of their last writes.
     pub setbacks: BTreeSet<FileSetback>,
+    /// A file that another host writes too, and whose changes were therefore all kept.
+    pub shared: Option<PathBuf>,
 }
 
 /// Takes from the folders what was not durable and is not among the `remains`, and makes the rest
@@ -42,12 +45,16 @@ pub fn lose_power(
     remains: Remains,
     draw: &mut Draw,
 ) -> io::Result<Unsynced> {
+    let shared = disk.spare_others()?;
     let kept = keep_names(disk, model, remains.names, draw)?;
-    let mut unsynced = Unsynced { kept, ..Unsynced::default() };
+    let mut unsynced = Unsynced { kept, shared, ..Unsynced::default() };
     let mut tears = Tears::default();
     for root in disk.roots.clone() {
-        let tree = disk.lister.tree(std::slice::from_ref(&root))?;
-        let aside = root.join(ASIDE);
+        let tree = disk.tree(std::slice::from_ref(&root))?;
+        // Other hosts are using the layer, so its files are put together elsewhere.
+        let layer = disk.layer.as_ref().filter(|layer| layer.root() == root);
+        let target = layer.map_or(root.clone(), Layer::scratch_folder);
+        let aside = target.join(ASIDE);
         let mut rebuild = Rebuild {
             disk,
             model,
@@ -60,29 +67,37 @@ pub fn lose_power(
             files: Comparison::default(),
             aside: &aside,
         };
-        fs::create_dir(&aside)?;
+        fs::create_dir_all(&aside)?;
         for (folder, name, entry) in tree.entries() {
             let path = tree.path(folder, name);
             if matches!(entry.kind, Kind::File | Kind::Other) {
                 rebuild.put_aside(&path, entry.id)?;
             }
+            let path = target.join(path.strip_prefix(&root).unwrap_or(&path));
             if entry.kind == Kind::File {
                 rebuild.files.before.insert(path.clone(), entry.id);
             }
             rebuild.before.insert(path, entry.clone());
         }
         let id = Id::of(&fs::metadata(&root)?)?;
-        for (name, entry) in &tree.names[&id] {
+        for (name, entry) in tree.names[&id].iter().filter(|_| layer.is_none()) {
             let path = root.join(name);
             if entry.kind == Kind::Folder { remove_folder(&path)? } else { fs::remove_file(path)? }
         }
-        rebuild.folder(id, &root)?;
-        unsynced.setbacks.extend(rebuild.files.setbacks(&root));
-        let relative = |path: PathBuf| Some(path.strip_prefix(&root).ok()?.to_path_buf());
-        let lost = rebuild.unsynced.lost.into_iter().chain(rebuild.before.into_keys());
-        unsynced.lost.extend(lost.filter_map(relative));
-        unsynced.kept.extend(rebuild.unsynced.kept.into_iter().filter_map(relative));
+        rebuild.folder(id, &target)?;
+        let shown = |path: &Path| {
+            let relative = path.strip_prefix(&target).unwrap_or(path);
+            layer.map_or(relative.into(), |layer| layer.shown(relative))
+        };
+        unsynced.setbacks.extend(rebuild.files.setbacks(shown));
+        let lost = rebuild.unsynced.lost.iter().chain(rebuild.before.keys());
+        unsynced.lost.extend(lost.map(|path| shown(path)));
+        unsynced.kept.extend(rebuild.unsynced.kept.iter().map(|path| shown(path)));
         remove_folder(&aside)?;
+        if let Some(layer) = disk.layer.as_mut().filter(|layer| layer.root() == root) {
+            layer.restore(&target)?;
+            fs::remove_dir_all(&target)?;
+        }
     }
     empty_folder(&disk.store)?;
     disk.flush()?;
@@ -96,7 +111,7 @@ fn keep_names(
     survival: Survival,
     draw: &mut Draw,
 ) -> io::Result<BTreeSet<PathBuf>> {
-    let tree = disk.lister.tree(&disk.roots)?;
+    let tree = disk.tree(&disk.roots.clone())?;
     let durable = disk.names.clone().unwrap_or_default();
     let files = tree.files();
     // The last writes to such a file have no copy, so it cannot come back.
@@ -111,7 +126,13 @@ fn keep_names(
         }
     }
     let changes = Changes::between(&durable, &tree).surviving(survival, draw);
-    let paths = changes.paths();
+    // A listing takes the last root first.
+    let in_layer = disk.layer.as_ref().map(|layer| (layer, tree.roots.first()));
+    let shown = |(root, path): (Id, &PathBuf)| match in_layer {
+        Some((layer, Some(own))) if *own == root => layer.shown(path),
+        _ => path.clone(),
+    };
+    let paths = changes.paths().map(shown).collect();
     disk.record(changes.apply_to(durable))?;
     Ok(paths)
 }

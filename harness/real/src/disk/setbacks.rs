@@ -18,9 +18,8 @@ pub struct Comparison {
 }
 
 impl Comparison {
-    pub fn setbacks(&self, root: &Path) -> BTreeSet<FileSetback> {
-        let name =
-            |path: &Path| printable(&path.strip_prefix(root).unwrap_or(path).to_string_lossy());
+    pub fn setbacks(&self, shown: impl Fn(&Path) -> PathBuf) -> BTreeSet<FileSetback> {
+        let name = |path: &Path| printable(&shown(path).to_string_lossy());
         let mut setbacks = BTreeSet::new();
         // The files under a name that the server had taken from them.
         let mut returned: BTreeMap<Id, &PathBuf> = BTreeMap::new();

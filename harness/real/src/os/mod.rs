@@ -7,6 +7,7 @@
 //! | `text.rs` | splits the output of other programs into lines, and quotes it |
 //! | `installed.rs` | finds installed programs |
 //! | `user.rs` | enters a user namespace |
+//! | `mounts.rs` | mounts, overlays, and a /dev and a /proc for a sandbox |
 //! | `cache.rs` | adds entries to the cache |
 //! | `delays.rs` | measures how busy the machine is |
 
@@ -15,6 +16,7 @@ pub mod delays;
 pub mod guard;
 pub mod identity;
 pub mod installed;
+pub mod mounts;
 mod orphans;
 pub mod process;
 pub mod spawn;

@@ -28,6 +28,7 @@ pub const KEYS: &[&str] = &[
     "action",
     "vars",
     "needs",
+    "pass_through",
     "here",
     "deterministic",
     "computing",
@@ -83,6 +84,7 @@ pub fn read(settings: &Settings, folder: PathBuf) -> Option<ClusterSpec> {
         actions: Vec::new(),
         vars,
         needs,
+        pass_through: pass_through(settings),
         version_from,
         deterministic: is_on("deterministic"),
         computing: computing(settings),
@@ -91,6 +93,19 @@ pub fn read(settings: &Settings, folder: PathBuf) -> Option<ClusterSpec> {
         needs_operator: settings.read("needs_operator").unwrap_or_default(),
         application: None,
     })
+}
+
+/// The paths in `pass_through`. Only a run can tell whether they exist.
+pub fn pass_through(settings: &Settings) -> Vec<String> {
+    let paths: Vec<String> = settings.read("pass_through").unwrap_or_default();
+    for (nth, path) in paths.iter().enumerate() {
+        if path.trim().is_empty() || path.contains('\0') || path.starts_with('$') {
+            let error = Problem::new("this is not the path of a file, a folder or a socket");
+            let help = "write for example \"dev/redis.sock\", \"~/.m2\" or \"/var/cache/models\"";
+            settings.error(&format!("pass_through.{nth}"), error.help(help));
+        }
+    }
+    paths
 }
 
 fn computing(settings: &Settings) -> Option<Computing> {

@@ -5,7 +5,7 @@ use crate::cli::args::SweepArgs;
 use crate::cli::selection::jobs;
 use aftermath_core::dependencies::{self, DependencyDoubt};
 use aftermath_core::oversight;
-use aftermath_record::words::{clean, list, plural};
+use aftermath_record::words::plural;
 use aftermath_runner::judge::record::quote;
 use aftermath_runner::sweep::programs::{Resumption, SurveyedCase, SweepPhase};
 use indicatif::HumanDuration;
@@ -14,9 +14,6 @@ use std::time::Duration;
 /// A run with a fault takes about this much longer than one without. It has a restart, and may need
 /// a longer wait and further reference runs.
 const TRIAL_COST: f64 = 1.5;
-
-/// A warning names no more files than these.
-const WRITTEN_FILES_MAX: usize = 3;
 
 /// Says how many runs are planned, and estimates their time from the runs so far.
 pub fn announce_plan(args: &SweepArgs, cases: &[SurveyedCase], reused: usize, watch: &SweepWatch) {
@@ -88,23 +85,6 @@ pub fn announce_resumption(resumption: &Resumption, watch: &SweepWatch) -> usize
     };
     watch.say(&format!("starting anew, because {changed} has changed since the last sweep\n"));
     0
-}
-
-/// Warns if the programs have changed files that belong to no node.
-pub fn warn_of_written_files(watch: &SweepWatch) {
-    let used = dependencies::of_command();
-    let files = used.iter().flat_map(|used| used.written_files());
-    let mut names = Vec::from_iter(files.map(|path| clean(&path.display().to_string())));
-    if names.is_empty() {
-        return;
-    }
-    let further = names.split_off(names.len().min(WRITTEN_FILES_MAX)).len();
-    names.extend((further > 0).then(|| plural(further as u64, "further file")));
-    watch.say(&format!(
-        "warning: your programs write to {} on this machine. No fault and no run undoes that. Point \
-         them to $DIR, for example with `export HOME=$DIR` in `start`.\n",
-        list(names)
-    ));
 }
 
 /// Says how a sweep that was cut short goes on, as a clause.

@@ -50,7 +50,6 @@ pub fn sweep(request: &Request) -> Result<Exit, UsageError> {
         return Ok(Exit::NothingRan);
     }
     let Some(mut cases) = sweep.survey() else { return Ok(interrupted_early(&watch)) };
-    messages::warn_of_written_files(&watch);
     let resumption = sweep.resume(&mut cases, args.bless);
     let resumption = resumption
         .map_err(|error| wrong(format!("cannot write to {}: {error}", args.out.display())))?;

@@ -2,11 +2,12 @@
 //! that it starts runs in there, and needs no program of the machine.
 
 use super::resolver;
-use crate::cluster::sandbox::mounts::{Saved, mount_overlay};
+use crate::cluster::sandbox::images::mount_layer;
 use crate::cluster::sandbox::prepared::copy_folder;
 use crate::cluster::sandbox::{layout, trust};
 use crate::images::{SHELL, tree};
 use crate::os::installed::find_in;
+use crate::os::mounts::Saved;
 use aftermath_core::image::{Unpacked, VolumeSource, plain_words};
 use nix::mount::{MntFlags, umount2};
 use nix::unistd::pivot_root;
@@ -24,7 +25,7 @@ pub fn enter(node: &str, image: &Unpacked) -> io::Result<()> {
     let layer = PathBuf::from(layout::inside(&layout::layer(node)));
     let root = Path::new(NEW_ROOT);
     fs::create_dir(root)?;
-    mount_overlay(layout::inside(&layout::image(&image.digest)).as_ref(), &layer, root)?;
+    mount_layer(layout::inside(&layout::image(&image.digest)).as_ref(), &layer, root)?;
 
     write_settings(node, root)?;
     fs::create_dir_all(tree::locate(root, "/tmp")?)?;

@@ -9,7 +9,7 @@
 //! A process that has made a PID namespace can start no thread, so a relay does that for the agent.
 
 use super::shortcuts::leave_pipes;
-use crate::cluster::sandbox::mounts::mount_proc;
+use crate::os::mounts::mount_proc;
 use crate::os::user;
 use aftermath_core::image::Unpacked;
 use aftermath_interpose::trace::{container, fork};

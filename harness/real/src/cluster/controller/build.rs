@@ -39,7 +39,10 @@ pub fn build(spec: &ClusterSpec, plan: WorkloadPlan) -> io::Result<Run> {
     let nodes = in_parallel(topology.nodes, |(host, role)| {
         let needs = faults::needs_of_node(spec, &plan, host.name());
         let disk = Disk::new(host.name(), needs.durable_copies, needs.resizable_disk)?;
-        Node::new(host, role, Arc::clone(&network), disk, trace_for(needs, plan.seed))
+        // In virtual time the simulator sees every edit. A server from a recipe keeps to its folder.
+        let is_program = role.image.is_none() && role.server.is_none();
+        let edits = is_program && !spec.deterministic && faults::needs_claims(spec, &plan);
+        Node::new(host, role, Arc::clone(&network), disk, trace_for(needs, edits, plan.seed))
     });
     let answers = Answers::default();
     let clients =
@@ -107,9 +110,13 @@ pub fn no_network(error: io::Error) -> io::Error {
 }
 
 /// The first orders for the tracer of a node; `None` if its faults need no tracer.
-fn trace_for(needs: Needs, seed: u64) -> Option<Trace> {
-    let watch =
-        Watch { syncs: needs.traced_syncs, clocks: needs.traced_clocks, waits: needs.traced_waits };
+fn trace_for(needs: Needs, edits: bool, seed: u64) -> Option<Trace> {
+    let watch = Watch {
+        syncs: needs.traced_syncs,
+        edits,
+        clocks: needs.traced_clocks,
+        waits: needs.traced_waits,
+    };
     (watch != Watch::default()).then(|| Trace { watch, seed, ..Trace::default() })
 }
 

@@ -19,19 +19,20 @@ pub mod fence;
 mod floods;
 mod supervisor;
 
-use super::faults::{Family, nodes_with_copies};
+use super::faults::{Family, needs_claims, nodes_with_copies};
 use super::host::topology::node_address;
 use super::network::Network;
 use super::network::switch::Switch;
 use super::run::Run;
 use super::sandbox::exchange::{self, Purpose, Request, Response};
-use super::sandbox::{bundles, disk_copies, images, mounts, origin, trust};
+use super::sandbox::{bundles, disk_copies, images, machine_cover, origin, trust};
 use super::threads::exit_on_panic;
 use super::virtual_time::orders::Order;
 use super::virtual_time::simulator;
 use super::{phases, validity};
 use crate::error::Error;
 use crate::os::delays::Delays;
+use crate::os::mounts;
 use crate::os::spawn::subprocess;
 use aftermath_core::cluster::ClusterSpec;
 use aftermath_core::workload::WorkloadPlan;
@@ -58,10 +59,10 @@ pub fn main() -> io::Result<()> {
     mounts::prepare_sandbox()?;
     images::mount_linked()?;
     match exchange::read_request()? {
-        Request::Probe => probe_network(),
+        Request::Probe => machine_cover::probe().and_then(|()| probe_network()),
         Request::Run(spec, plan, purpose) if spec.deterministic => simulate(&spec, &plan, purpose),
         Request::Run(spec, plan, purpose) => {
-            cover_bundles(&spec)?;
+            cover_machine(&spec, &plan)?;
             control(&spec, *plan, purpose)
         }
     }
@@ -95,9 +96,14 @@ fn probe_network() -> io::Result<()> {
     Ok(())
 }
 
-fn cover_bundles(spec: &ClusterSpec) -> io::Result<()> {
-    if trust::is_needed(spec) {
-        trust::cover_for_all_hosts(&bundles::on_this_machine(spec))?;
+/// Covers the machine's files with a layer, and its bundles of authorities with that of the run.
+fn cover_machine(spec: &ClusterSpec, plan: &WorkloadPlan) -> io::Result<()> {
+    // Searching is faster without the layer.
+    let bundles = trust::is_needed(spec).then(|| bundles::on_this_machine(spec));
+    machine_cover::apply(spec, needs_claims(spec, plan))?;
+    if let Some(mut bundles) = bundles {
+        bundles.retain(|bundle| bundle.exists());
+        trust::cover_for_all_hosts(&bundles)?;
     }
     Ok(())
 }
@@ -106,7 +112,7 @@ fn simulate(spec: &ClusterSpec, plan: &WorkloadPlan, purpose: Purpose) -> io::Re
     if let Some(origin) = &spec.archiving.origin {
         origin::present(origin, spec.archiving.disks.as_deref())?;
     }
-    cover_bundles(spec)?;
+    cover_machine(spec, plan)?;
     let links = plan.faults.iter().map(|fault| Family::of(fault).link());
     let link_effects = links.map(|link| link.map(|link| link.effect())).collect();
     let with_copies = nodes_with_copies(spec, plan);
@@ -126,6 +132,7 @@ fn simulate(spec: &ClusterSpec, plan: &WorkloadPlan, purpose: Purpose) -> io::Re
 fn control(spec: &ClusterSpec, plan: WorkloadPlan, purpose: Purpose) -> io::Result<()> {
     // The threads of a run are never joined: they end with the process.
     let run: &'static Run = Box::leak(Box::new(build(spec, plan)?));
+    machine_cover::notes_of_passed(spec).into_iter().for_each(|note| run.note(note));
     let fence_requests = fence::listen()?;
     let delays = Arc::new(Delays::default());
     let runtime = tokio::runtime::Builder::new_current_thread().enable_time().build()?;
@@ -156,6 +163,9 @@ fn control(spec: &ClusterSpec, plan: WorkloadPlan, purpose: Purpose) -> io::Resu
     let busy = begun.elapsed();
     let mut recorded = collect(run, &delays);
     recorded.impossible = error.map(|error| run.without_folder(&error.to_string()));
+    if !spec.deterministic {
+        machine_cover::add_socket_notes(&mut recorded, machine_cover::notes_of_sockets(spec)?);
+    }
     run.tokens.mask_result(&mut recorded)?;
     exchange::write_response(Response {
         recorded,

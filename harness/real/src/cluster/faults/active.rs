@@ -180,7 +180,10 @@ impl<'r> Active<'r> {
         for target in &mut self.targets {
             let node = target.node;
             if self.family.needs().data_on_disk {
-                validity::rely_on_disk(self.run, node);
+                let fills = self.family.needs().resizable_disk;
+                let reach =
+                    if fills { validity::Reach::OwnFolders } else { validity::Reach::Layer };
+                validity::rely_on_disk(self.run, node, reach);
             }
             if let Family::Disk(fault) = self.family {
                 target.syncs_before = disk::syncs_hit(fault, node);

@@ -6,6 +6,7 @@ use super::target::Target;
 use crate::cluster::node::Node;
 use crate::cluster::node::disk::Damage;
 use crate::cluster::node::traced_fault::TracedFault;
+use crate::cluster::validity::{self, Reach};
 use crate::disk::{Model, Remains, Unsynced};
 use crate::error::Result;
 use crate::os::text::printable;
@@ -52,7 +53,7 @@ pub fn needs(fault: DiskFault) -> Needs {
         DiskFault::Tear => needs_for_loss(Loss::Unsynced),
         DiskFault::Full => Needs { resizable_disk: true, ..on_disk },
         // If the disk has no file to damage, the injection fails and says so.
-        DiskFault::Damage(_) => Needs::default(),
+        DiskFault::Damage(_) => Needs { own_files: true, ..Needs::default() },
     }
 }
 
@@ -120,6 +121,8 @@ pub fn heal(fault: DiskFault, target: &Target) -> Result<()> {
         }
         DiskFault::Tear => node.remove_traced_fault(target.fault),
         DiskFault::Full => {
+            // The layer over the machine has taken whatever the node has written there meanwhile.
+            validity::rely_on_disk(target.run, node, Reach::OwnFolders);
             node.disk.lock().fill(false)?;
             node.revive(target.fault)?;
         }
@@ -160,6 +163,7 @@ pub fn after_crash(loss: Loss, target: &Target) -> Result<()> {
             let remains = choose_remains(model, target);
             let unsynced = disk.lose_power(model, remains, &mut target.disk_draw())?;
             target.report(&describe_loss(&unsynced));
+            validity::doubt_shared(target.run, target.node, unsynced.shared.as_deref());
             let mut recorded = target.run.recorded.lock();
             let at_ns = recorded.faults[target.fault].at.unwrap_or_else(|| target.run.now_ns());
             for change in unsynced.setbacks.into_iter().take(SETBACKS_MAX) {
@@ -171,7 +175,8 @@ pub fn after_crash(loss: Loss, target: &Target) -> Result<()> {
             }
         }
         Loss::Everything => {
-            let had_files = disk.wipe()?;
+            let (had_files, shared) = disk.wipe()?;
+            validity::doubt_shared(target.run, target.node, shared.as_deref());
             if had_files {
                 target.report("lost its disk");
             }

@@ -77,6 +77,13 @@ pub fn nodes_with_copies(spec: &ClusterSpec, plan: &WorkloadPlan) -> Vec<String>
     nodes.filter(|node| needs_of_faults(spec, plan, node).durable_copies).collect()
 }
 
+/// Whether the run follows which host changes which file of the machine, so that faults of a disk reach
+/// those files. In real time that takes a tracer, which only some of those faults bring along.
+pub fn needs_claims(spec: &ClusterSpec, plan: &WorkloadPlan) -> bool {
+    let mut needs = plan.faults.iter().map(|fault| Family::of(fault).needs());
+    needs.any(|it| it.traced_syncs || (spec.deterministic && (it.data_on_disk || it.own_files)))
+}
+
 fn needs_of_faults(spec: &ClusterSpec, plan: &WorkloadPlan, node: &str) -> Needs {
     let faults = plan.faults.iter().filter(|fault| may_hit(spec, &fault.place, node));
     faults.map(|fault| Family::of(fault).needs()).fold(Needs::default(), Needs::union)

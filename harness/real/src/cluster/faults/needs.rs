@@ -18,6 +18,8 @@ pub struct Needs {
     pub resizable_disk: bool,
     /// The node keeps its data on its disk. Otherwise the fault would test nothing.
     pub data_on_disk: bool,
+    /// The fault chooses among the files that the node has written.
+    pub own_files: bool,
 }
 
 impl Needs {
@@ -31,6 +33,7 @@ impl Needs {
             durable_copies: self.durable_copies || other.durable_copies,
             resizable_disk: self.resizable_disk || other.resizable_disk,
             data_on_disk: self.data_on_disk || other.data_on_disk,
+            own_files: self.own_files || other.own_files,
         }
     }
 }

@@ -58,6 +58,7 @@ pub struct Trace {
 #[serde(remote = "Watch")]
 struct WatchFields {
     syncs: bool,
+    edits: bool,
     clocks: bool,
     waits: bool,
 }

@@ -2,11 +2,12 @@
 
 use super::protocol::{Config, Trace};
 use crate::cluster::sandbox::layout;
-use crate::disk::{Device, Durable, Model};
+use crate::disk::{Device, Durable, Layer, Model};
+use crate::isolation::{self, Place, Places};
 use crate::tracer::{is_within, resolve};
 use aftermath_core::image::VolumeSource;
 use aftermath_core::seed::{Draw, Seed};
-use aftermath_interpose::trace::{Begun, SyncCall};
+use aftermath_interpose::trace::{Begun, Edit, SyncCall};
 use std::io;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -26,16 +27,33 @@ pub fn folders(config: &Config) -> io::Result<Vec<PathBuf>> {
     config.mounts.private.iter().map(std::fs::canonicalize).chain(own).chain(roots).collect()
 }
 
+/// The disk of a host. `locate` gives the path that a file of the run has for the tracer.
+pub fn open_disk(host: &str, locate: fn(&str) -> String) -> io::Result<Durable> {
+    let roots = layout::disk(host).map(|folder| locate(&folder).into()).to_vec();
+    let layer = Layer::open(locate(layout::COVER).as_ref(), host)?;
+    Ok(Durable::open(roots, locate(&layout::durable(host)).into())?.with_layer(layer))
+}
+
+/// Lets a rename of a host succeed although it moves a folder of the machine. The tracer finds the
+/// cover at `cover`, and the host's file system under `root`.
+pub fn prepare_rename(places: &Places, cover: &Path, root: &Path, edit: &Edit) -> io::Result<()> {
+    if let Edit::Move { from, .. } = edit
+        && let Place::Covered { path, reachable } = places.find(root, from, false)
+    {
+        isolation::make_movable(&reachable, &isolation::changed(cover, &path))?;
+    }
+    Ok(())
+}
+
 impl Syncs {
-    /// `locate` gives the path that a file of the run has for the tracer.
+    /// `locate` is as for [`open_disk`].
     pub fn open(
         node: &str,
         folders: Vec<PathBuf>,
         trace: Trace,
         locate: fn(&str) -> String,
     ) -> io::Result<Syncs> {
-        let roots = layout::disk(node).map(|folder| locate(&folder).into()).to_vec();
-        let disk = Device::new(Durable::open(roots, locate(&layout::durable(node)).into())?);
+        let disk = Device::new(open_disk(node, locate)?);
         Ok(Syncs { trace, disk, folders, draw: Seed(trace.seed).stream(&format!("syncs/{node}")) })
     }
 
@@ -44,7 +62,7 @@ impl Syncs {
         if !self.trace.watch.syncs {
             return Ok(Begun::default());
         }
-        if !is_within(sync, &self.folders) {
+        if !is_within(sync, &self.folders) && !self.is_in_layer(sync, root) {
             self.note_if_in_memory(sync, root)?;
             return Ok(Begun::default());
         }
@@ -63,6 +81,15 @@ impl Syncs {
             begun.ticket = self.disk.begin_sync(&sync, model)?;
         }
         Ok(begun)
+    }
+
+    fn is_in_layer(&self, sync: &SyncCall, root: &Path) -> bool {
+        let (SyncCall::File { path, .. } | SyncCall::AsyncWrite(path) | SyncCall::FileSystem(path)) =
+            sync
+        else {
+            return false;
+        };
+        self.disk.durable.is_in_layer(&openable(path, root))
     }
 
     /// Remembers a sync of a file in a folder such as /tmp, so that a loss of power can name it.

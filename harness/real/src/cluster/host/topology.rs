@@ -5,8 +5,9 @@ use super::log::Log;
 use super::protocol::Config;
 use crate::cluster::sandbox::environment::{self, Variables};
 use crate::cluster::sandbox::layout::{self, outside};
-use crate::cluster::sandbox::mounts::{Mounts, bind, mount_memory};
+use crate::cluster::sandbox::mounts::Mounts;
 use crate::cluster::sandbox::{images, prepared};
+use crate::os::mounts::{bind, make_read_only, mount_memory};
 use aftermath_core::cluster::{ClusterSpec, Role};
 use std::fs::{self, Permissions};
 use std::io;
@@ -133,10 +134,11 @@ impl Topology {
         fs::write(outside(layout::HOSTS_FILE), self.hosts_file(spec))?;
         let may_share = |role: &Role| role.image.is_some() || role.is_once;
         create_or_take(layout::SHARED, spec.roles.iter().any(may_share))?;
-        for folder in [layout::BIN, layout::MEMORY] {
+        for folder in [layout::BIN, layout::MEMORY, layout::COVER] {
             fs::create_dir(outside(folder))?;
         }
-        mount_memory(&outside(layout::MEMORY))?;
+        mount_memory(outside(layout::MEMORY))?;
+        bind(layout::COVER, outside(layout::COVER))?;
         images::provide(spec)?;
         if environment::needs_alias(spec) {
             fs::create_dir(outside(layout::HERE))?;
@@ -174,10 +176,11 @@ fn set<const N: usize>(variables: &mut Variables, values: [(&str, &str); N]) {
 fn provide_program(path: &str) -> io::Result<()> {
     const RUNNING: &str = "/proc/self/exe";
     let file_id = |file: fs::Metadata| (file.dev(), file.ino());
-    let program = fs::read_link(RUNNING)?;
+    let program = layout::uncovered(&fs::read_link(RUNNING)?);
     if fs::metadata(&program).map(file_id).ok() == Some(file_id(fs::metadata(RUNNING)?)) {
         fs::write(path, "")?;
-        bind(program, path)
+        bind(program, path)?;
+        make_read_only(path.as_ref())
     } else {
         fs::copy(RUNNING, path).map(drop)
     }

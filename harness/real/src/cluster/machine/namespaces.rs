@@ -4,6 +4,7 @@ use super::lack::Lack;
 use super::settings::Settings;
 use crate::cluster::sandbox;
 use crate::error::{Error, Result};
+use crate::os::mounts::NO_OVERLAY;
 use nix::errno::Errno;
 use std::io;
 use std::sync::OnceLock;
@@ -23,6 +24,9 @@ Give `docker run` these options:
 const LIMIT_REACHED: &str = "A limit on their number is reached, here or outside this container. \
 Raise the lowest of those that this prints:
   sysctl --all --pattern 'user.max_.*_namespaces'";
+
+const OVERLAY: &str = "It needs Linux 5.11 or later. Outside any container, run:
+  sudo modprobe overlay";
 
 const ELSEWHERE: &str = "No setting explains this. A chroot, an emulator or a security module may \
 refuse them, so run aftermath outside it, or in a virtual machine.";
@@ -45,6 +49,10 @@ fn explain(why: &str, settings: &Settings) -> Lack {
             what: "The kernel has no veth links, which connect the nodes.".to_string(),
             remedies: vec!["Outside any container, run:\n  sudo modprobe veth".to_string()],
         };
+    }
+    if why.starts_with(NO_OVERLAY) {
+        let what = format!("No layer can protect this machine's files from a run: {why}.");
+        return Lack { what, remedies: vec![OVERLAY.to_string()] };
     }
     let is_at_limit = why.ends_with(&io::Error::from(Errno::ENOSPC).to_string());
     let mut remedies = Vec::new();
@@ -90,6 +98,12 @@ mod tests {
         assert_eq!(remedies(Errno::EPERM, both), [APPARMOR, CONTAINER]);
         assert_eq!(remedies(Errno::ENOSPC, container()), [LIMIT_REACHED]);
         assert_eq!(remedies(Errno::EINVAL, Settings::default()), [ELSEWHERE]);
+    }
+
+    #[test]
+    fn a_kernel_without_overlays_is_told_its_version_and_module() {
+        let lack = explain(&format!("{NO_OVERLAY}: No such device"), &Settings::default());
+        assert_eq!(lack.remedies, [OVERLAY]);
     }
 
     #[test]

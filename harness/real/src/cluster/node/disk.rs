@@ -1,10 +1,12 @@
 //! The disk of a node, from the controller: its folders, and what faults do to them.
 
 use super::layer::Written;
-use crate::cluster::sandbox::{layout, mounts};
-use crate::disk::{self, Durable, Model, Remains, Unsynced};
+use crate::cluster::host::syncs::open_disk;
+use crate::cluster::sandbox::layout;
+use crate::disk::{self, Durable, Layer, Model, Remains, Unsynced};
 use crate::error::{Error, Result};
 use crate::os::guard::empty_folder;
+use crate::os::mounts;
 use aftermath_core::seed::Draw;
 use nix::sys::statvfs::statvfs;
 use std::path::{Path, PathBuf};
@@ -29,14 +31,17 @@ pub enum Damage {
 }
 
 pub struct Disk {
+    node: String,
     roots: [String; 2],
     store: String,
     /// The folder that holds the node's /tmp and /dev/shm.
     memory: PathBuf,
     /// The folder with what the node has written over its image, if it has one.
     layer: PathBuf,
-    /// Those files when the load began.
+    /// What it had written outside its own folders when the load began.
     pub layer_before_load: Written,
+    /// The number of its changes to files in `pass_through` at that time.
+    pub passed_before_load: usize,
     /// Whether it can lose power, so that durable copies are kept.
     pub has_copies: bool,
     /// The number of faults that keep it full.
@@ -49,11 +54,21 @@ impl Disk {
         let roots = layout::disk(node).map(|folder| layout::outside(&folder));
         let store = layout::outside(&layout::durable(node));
         roots.iter().chain([&store]).try_for_each(fs::create_dir_all)?;
-        roots.iter().filter(|_| can_fill).try_for_each(|root| mounts::mount_memory(root))?;
+        roots.iter().filter(|_| can_fill).try_for_each(mounts::mount_memory)?;
         let memory = layout::outside(&layout::memory(node)).into();
         let layer = layout::outside(&layout::layer(node)).into();
         let layer_before_load = Written::default();
-        Ok(Disk { roots, store, memory, layer, layer_before_load, has_copies, fillings: 0 })
+        Ok(Disk {
+            node: node.to_string(),
+            roots,
+            store,
+            memory,
+            layer,
+            layer_before_load,
+            passed_before_load: 0,
+            has_copies,
+            fillings: 0,
+        })
     }
 
     /// A script may have replaced a folder with a link, whose target a fault must not touch.
@@ -69,8 +84,13 @@ impl Disk {
     }
 
     fn durable(&self) -> Result<Durable> {
-        let roots = self.roots()?.iter().map(PathBuf::from).collect();
-        Ok(Durable::open(roots, (&self.store).into())?)
+        self.roots()?;
+        Ok(open_disk(&self.node, layout::outside)?)
+    }
+
+    /// Its part of the layer over the machine; `None` if the run does not follow who writes there.
+    pub fn part_of_layer(&self) -> io::Result<Option<Layer>> {
+        Layer::open(layout::outside(layout::COVER).as_ref(), &self.node)
     }
 
     /// Makes everything durable. The node must be down.
@@ -101,8 +121,9 @@ impl Disk {
         Ok(synced)
     }
 
-    /// Empties it. Returns whether there were any files.
-    pub fn wipe(&self) -> Result<bool> {
+    /// Empties it. Returns whether there were any files, and one that stays because another host writes
+    /// it too.
+    pub fn wipe(&self) -> Result<(bool, Option<PathBuf>)> {
         let had_files =
             !self.files("*")?.is_empty() || fs::read_dir(&self.roots[0])?.next().is_some();
         for folder in self.roots()?.iter().chain([&self.store]) {
@@ -111,7 +132,9 @@ impl Disk {
         if self.layer.exists() {
             empty_folder(&self.layer)?;
         }
-        self.flush().map(|()| had_files)
+        let wiped = self.part_of_layer()?.map(|layer| layer.wipe(layout::UNCOVERED.as_ref()));
+        let (had_changes, shared) = wiped.transpose()?.unwrap_or_default();
+        self.flush().map(|()| (had_files || had_changes, shared))
     }
 
     /// Starts or heals a fault that keeps it full.
@@ -152,6 +175,14 @@ impl Disk {
                 (PathBuf::from(root).join(&file), format!("{start}{}", file.display()))
             }));
         }
+        if let Some(layer) = self.part_of_layer()? {
+            for file in disk::data_files(&layer.root(), pattern)? {
+                if layer.owns(&Path::new("/").join(&file)) {
+                    files
+                        .push((layer.root().join(&file), layer.shown(&file).display().to_string()));
+                }
+            }
+        }
         Ok(files)
     }
 
@@ -161,7 +192,7 @@ impl Disk {
         let Some((path, name)) = files.get(draw.below(files.len().max(1) as u64) as usize) else {
             let all: Vec<String> = self.files("*")?.into_iter().map(|(_, name)| name).collect();
             let known = match all.len() {
-                0 => "the node has none in $DIR or `private`".to_string(),
+                0 => "the node has written none".to_string(),
                 1..=LISTED_MAX => format!("the node has {}", all.join(", ")),
                 _ => format!("the node has {}, …", all[..LISTED_MAX].join(", ")),
             };

@@ -1,7 +1,8 @@
-//! What a node from an image writes outside its own volumes. That survives a restart, as in Docker,
-//! and no fault of the disk reaches it.
+//! What a node has written outside its own folders, where some faults of its disk do not reach: over its
+//! image, or over the machine.
 
 use crate::cluster::sandbox::layout;
+use crate::isolation;
 use aftermath_core::image::{Unpacked, VolumeSource};
 use std::collections::BTreeMap;
 use std::fs;
@@ -49,6 +50,14 @@ impl Written {
                 written.add(folder.as_ref(), volume.target.as_ref(), &IN_MOUNT);
             }
         }
+        written
+    }
+
+    /// The files that any host has changed below the cover of the machine.
+    pub fn over_machine() -> Written {
+        let mut written = Written::default();
+        let changes = isolation::changed(layout::outside(layout::COVER).as_ref(), Path::new("/"));
+        written.add(&changes, Path::new("/"), &IN_MOUNT);
         written
     }
 

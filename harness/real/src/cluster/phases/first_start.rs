@@ -8,10 +8,11 @@ use super::startup::start_next;
 use crate::cluster::node::Node;
 use crate::cluster::node::layer::Written;
 use crate::cluster::run::Run;
-use crate::cluster::sandbox::{layout, snapshot};
+use crate::cluster::sandbox::{layout, prepared, snapshot};
 use crate::cluster::threads::{in_parallel, poll_until};
 use crate::cluster::virtual_time::orders::Order;
 use crate::error::{Error, Result};
+use crate::isolation;
 use aftermath_core::servers::Protocol;
 use std::fs;
 use std::time::{Duration, Instant};
@@ -77,6 +78,16 @@ pub fn start_and_stop(run: &Run, has_programs: bool) -> Result<()> {
     if may_have_called || has_changed_mount || has_changed_image {
         return incomplete();
     }
+    if programs.iter().any(|node| node.role.image.is_none()) {
+        let changes = isolation::changed(layout::outside(layout::COVER).as_ref(), "/".as_ref());
+        // The mark of a removed file is a special file too.
+        if snapshot::has_special_file(&changes)
+            || isolation::has_replaced_folder(&changes, layout::UNCOVERED.as_ref())
+        {
+            return incomplete();
+        }
+        prepared::copy_folder(&changes, layout::outside(layout::SAVED_CHANGES).as_ref())?;
+    }
     for node in databases {
         fs::write(layout::outside(&layout::done(node.name())), "")?;
     }
@@ -87,7 +98,7 @@ pub fn start_and_stop(run: &Run, has_programs: bool) -> Result<()> {
 /// Whether an installed task has left a process, a pipe or the like, which other nodes may need.
 fn has_left_more_than_files(node: &Node) -> bool {
     let next_process = |after| Order::NextProcess { host: node.host.number, after }.give() as u32;
-    let is_special = |folder| snapshot::has_special_file(&layout::outside(folder));
+    let is_special = |folder| snapshot::has_special_file(layout::outside(folder).as_ref());
     // The first process of a host is its agent.
     node.role.image.is_none()
         && (next_process(next_process(0)) != 0

@@ -101,7 +101,9 @@ pub fn execute(run: &'static Run, purpose: Purpose, begun: Instant) -> Result<()
 /// Makes the files of the startup durable, and starts the clock of the plan.
 fn end_startup(run: &Run, begun: Instant) -> Result<()> {
     startup::flush_nodes(run)?;
-    validity::note_files_outside(run);
+    let relies_on_disks =
+        run.plan.faults.iter().any(|fault| super::faults::Family::of(fault).needs().data_on_disk);
+    validity::note_files_outside(run, relies_on_disks)?;
     validity::note_ignored_keys(run);
     run.recorded.lock().startup_ns = begun.elapsed().as_nanos() as u64;
 

@@ -1,6 +1,7 @@
 //! The environment variables of all commands, and the user's files that they name.
 
 use super::{layout, trust};
+use crate::isolation;
 use aftermath_core::application::Application;
 use aftermath_core::cluster::{Action, ClusterSpec, RESERVED_VARS, Role};
 use aftermath_core::image::Unpacked;
@@ -42,8 +43,7 @@ const STABLE: &[&str] = &[
 
 /// The variables that all hosts have in common.
 pub fn common(spec: &ClusterSpec, seed: u64) -> Variables {
-    let here =
-        if needs_alias(spec) { layout::inside(layout::HERE).into() } else { spec.folder.clone() };
+    let here = here(spec);
     let nodes: Vec<String> = spec.nodes().map(|(name, _)| name).collect();
     let mut variables = inherited(spec);
     variables.extend(trust::variables(spec));
@@ -58,6 +58,11 @@ pub fn common(spec: &ClusterSpec, seed: u64) -> Variables {
     ];
     variables.extend(own.map(|(name, value)| (name.to_string(), value)));
     variables
+}
+
+/// The scenario's folder as the hosts see it.
+pub fn here(spec: &ClusterSpec) -> PathBuf {
+    if needs_alias(spec) { layout::inside(layout::HERE).into() } else { spec.folder.clone() }
 }
 
 /// The variables of a node from an image, given those that it would have otherwise. It gets none of
@@ -137,6 +142,8 @@ pub fn kept_paths(spec: &ClusterSpec) -> BTreeSet<PathBuf> {
     let named = values.flat_map(|value| value.split(':')).map(PathBuf::from);
     let paths = named.chain([spec.folder.clone(), spec.folder.join(TOOLS)]);
     let paths = paths.filter(|path| path.is_absolute() && (path.is_dir() || path.is_file()));
+    let passed = spec.pass_through.iter().flat_map(|path| isolation::locate(path, &spec.folder));
+    let paths = paths.chain(passed);
     let with_targets = paths.flat_map(|path| [path.canonicalize().ok(), Some(path)]).flatten();
     let kept: BTreeSet<PathBuf> = with_targets.filter_map(|path| part_to_keep(&path)).collect();
     let is_outermost = |path: &&PathBuf| !path.ancestors().skip(1).any(|up| kept.contains(up));

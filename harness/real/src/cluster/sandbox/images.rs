@@ -1,8 +1,8 @@
 //! Brings the images of a run, and the volumes that their nodes share, into its sandbox.
 
-use super::mounts::{bind, make_read_only, mount_overlay};
 use super::{layout, prepared};
 use crate::images::store;
+use crate::os::mounts::{bind, make_read_only, mount_overlay, mount_points};
 use aftermath_core::cluster::ClusterSpec;
 use aftermath_core::image::{Volume, VolumeSource};
 use std::fs::{self, File};
@@ -87,7 +87,23 @@ fn copy(source: &str, original: &Path) -> io::Result<()> {
         return File::open(copy)?.set_modified(original.metadata()?.modified()?);
     }
     fs::create_dir(copy)?;
-    mount_overlay(original, layout::outside(&layout::layer(&name)).as_ref(), copy)
+    let (original, layer) = (original.canonicalize()?, layout::outside(&layout::layer(&name)));
+    // Through the cover, an image sees what installed programs write. But the kernel stacks only two
+    // overlays, and in a container the machine is one already.
+    let has_mount = mount_points()?.iter().any(|it| it.starts_with(&original) && *it != original);
+    if !has_mount && mount_layer(&original, layer.as_ref(), copy).is_ok() {
+        return Ok(());
+    }
+    mount_layer(&layout::uncovered(&original), layer.as_ref(), copy).map_err(|error| {
+        io::Error::other(format!(
+            "{error}; `volumes` has {source}, which must have no mount below it"
+        ))
+    })
+}
+
+/// Mounts a folder at `target`, so that all changes go to the folder `layer` instead.
+pub fn mount_layer(original: &Path, layer: &Path, target: &Path) -> io::Result<()> {
+    mount_overlay(&[original], Some([&layer.join(layout::UPPER), &layer.join("work")]), target)
 }
 
 /// The file of the machine that a path in an image stands for, if it lies in a bind mount.

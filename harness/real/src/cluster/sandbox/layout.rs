@@ -1,8 +1,10 @@
 //! The files of a run, as its nodes see them. The paths are short, for Unix sockets, and the same
 //! in every run.
 
+use crate::isolation;
 use aftermath_core::hash::TraceHash;
 use std::hash::Hasher;
+use std::path::{Path, PathBuf};
 
 /// The folder with the files of all hosts, relative to the working directory of the sandbox.
 pub const SOURCE: &str = "hosts";
@@ -24,6 +26,15 @@ pub const TRUST: &str = "trust";
 pub const DESCRIPTION: &str = "cluster.json";
 /// `$HERE`, if the scenario is directly in a folder of which each host has its own.
 pub const HERE: &str = "here";
+
+/// The folder of the [cover](crate::isolation), both beside [`SOURCE`] and in it.
+pub const COVER: &str = "cover-of-machine";
+
+/// A link beside [`SOURCE`] that leads to the root of the machine. No host can follow it.
+pub const UNCOVERED: &str = "uncovered";
+
+/// The folder of a snapshot with the files that its tasks have changed below the cover.
+pub const SAVED_CHANGES: &str = "saved-changes";
 
 /// The folders of which each host has its own, in memory.
 pub const FRESH: [&str; 3] = ["/run", "/tmp", "/dev/shm"];
@@ -50,6 +61,11 @@ pub fn inside(file: &str) -> String {
 /// The path of a file for the sandbox.
 pub fn outside(file: &str) -> String {
     format!("{SOURCE}/{file}")
+}
+
+/// The path by which the sandbox reaches the machine's own file. It must have no symbolic links.
+pub fn uncovered(path: &Path) -> PathBuf {
+    isolation::below(UNCOVERED.as_ref(), path)
 }
 
 /// The folder that holds the `private` folders of a node.

@@ -6,6 +6,7 @@
 //! | `exchange` | the request that goes into the sandbox, and the response that comes out |
 //! | `layout` | the paths of the files of a run |
 //! | `mounts` | the file system that a host sees |
+//! | `machine_cover` | what the cover of the machine's files must know of a cluster |
 //! | `origin` | the paths of the sender of an archive |
 //! | `disk_copies` | the disks of the nodes, for an archive |
 //! | `listing`, `dependencies` | what a run has used of the machine, so that a sweep can be resumed |
@@ -26,6 +27,7 @@ pub mod exchange;
 pub mod images;
 pub mod layout;
 pub mod listing;
+pub mod machine_cover;
 pub mod mounts;
 pub mod origin;
 pub mod prepared;
@@ -190,6 +192,7 @@ fn prepare_folder(request: &Request) -> Result<Guard> {
 fn fill_folder(guard: Guard, request: &Request) -> Result<Guard> {
     exchange::write_request(guard.folder(), request).map_err(cannot_start)?;
     if let Request::Run(spec, plan, purpose) = request {
+        machine_cover::request(spec, guard.folder())?;
         let makes_snapshot = matches!(purpose, Purpose::Snapshot { .. });
         if makes_snapshot || of_command().is_some() {
             listing::request(guard.folder()).map_err(cannot_start)?;
@@ -213,7 +216,7 @@ fn fill_folder(guard: Guard, request: &Request) -> Result<Guard> {
 fn make_snapshot(maker: &ClusterSpec, plan: &WorkloadPlan) -> io::Result<Guard> {
     let first = launch_maker(maker, plan, Purpose::Snapshot { has_programs: true });
     let files = first.as_ref().ok().and_then(|made| listing::read(made.folder()));
-    // A task that resets a file of the machine must do so before every run.
+    // A task that resets a file in `pass_through` must do so before every run.
     let must_repeat = snapshot::has_installed_role(maker)
         && files.as_ref().is_none_or(|it| it.changes_machine() || it.has_uncopied_result);
     if let Ok(made) = first

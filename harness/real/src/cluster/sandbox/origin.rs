@@ -6,15 +6,15 @@
 //! machine changes. All this happens before the simulator starts, so it is no part of the run.
 
 use super::layout;
-use super::mounts::{Saved, bind, change, mount_memory};
+use crate::os::mounts::{Saved, bind, change, mount_memory, move_mount, move_to_root};
 use aftermath_core::finding::{Graft, Origin};
-use nix::mount::{MsFlags, mount};
+use nix::mount::MsFlags;
 use rustix::fs::{Access, access};
 use std::collections::BTreeMap;
 use std::ffi::OsStr;
 use std::fs;
 use std::io;
-use std::os::unix::fs::{MetadataExt, chroot, symlink};
+use std::os::unix::fs::{MetadataExt, symlink};
 use std::path::{Path, PathBuf};
 
 /// The place in the folder of the run at which a cover is filled.
@@ -124,10 +124,5 @@ fn cover(folder: &Path, left_out: Option<&OsStr>) -> io::Result<()> {
         }
     }
     change(draft, MsFlags::MS_PRIVATE)?;
-    let filled = Saved::open(draft)?;
-    mount(Some(draft), folder, None::<&str>, MsFlags::MS_MOVE, None::<&str>).map_err(|error| {
-        io::Error::other(format!("cannot mount over {}: {}", folder.display(), error.desc()))
-    })?;
-    // Paths start at the root that a process has, even if something is mounted over it.
-    if folder == Path::new("/") { chroot(filled.path()) } else { Ok(()) }
+    if folder == Path::new("/") { move_to_root(draft) } else { move_mount(draft, folder) }
 }

@@ -5,8 +5,8 @@
 //! of the run. No other server can be reached, so no other authority is missed.
 
 use super::layout;
-use super::mounts::bind;
 use crate::error::{Error, Result};
+use crate::os::mounts::bind;
 use aftermath_connectors::tls::{self, files};
 use aftermath_core::cluster::ClusterSpec;
 use aftermath_core::servers::Protocol;

@@ -2,6 +2,7 @@
 
 use crate::cluster::sandbox::images::source_of;
 use crate::cluster::sandbox::{environment, layout, listing, snapshot};
+use crate::isolation::{Place, Places};
 use aftermath_core::cluster::ClusterSpec;
 use aftermath_core::dependencies::{FileListing, MachineChange};
 use aftermath_core::finding::{Access, FILE_USES_FILE, FileUse, SURROUNDINGS_FILE, Surroundings};
@@ -19,6 +20,7 @@ pub struct Footprint {
     /// The folder of the archive; `None` if the files are listed as the dependencies of a sweep.
     folder: Option<PathBuf>,
     surroundings: Surroundings,
+    places: Places,
     /// The `private` folders of all roles.
     private: Vec<String>,
     /// For each node, the volumes of its image; `None` if it has no image.
@@ -32,7 +34,7 @@ pub struct Footprint {
 
 impl Footprint {
     /// `None` unless the run is asked for its footprint.
-    pub fn of(spec: &ClusterSpec) -> Option<Footprint> {
+    pub fn of(spec: &ClusterSpec, places: &Places) -> Option<Footprint> {
         let folder = spec.archiving.footprint.clone();
         if folder.is_none() && !Path::new(listing::LIST_FILES).exists() {
             return None;
@@ -40,6 +42,7 @@ impl Footprint {
         let tasks = spec.nodes().enumerate().filter(|(_, (_, role))| role.is_once);
         let mut footprint = Footprint {
             folder,
+            places: places.clone(),
             surroundings: Surroundings {
                 here: spec.folder.clone(),
                 variables: environment::inherited(spec),
@@ -84,10 +87,13 @@ impl Footprint {
         }
     }
 
-    /// Notes a file that a host changes. A node from an image changes only copies.
+    /// Notes a file that a host changes, if that reaches the machine. A node from an image changes only
+    /// copies.
     pub fn add_change(&mut self, host: Option<usize>, path: PathBuf, change: MachineChange) {
-        if self.volumes_of(host).is_none()
+        if !self.places.passed.is_empty()
+            && self.volumes_of(host).is_none()
             && let Some(path) = self.on_machine(path)
+            && let Place::Passed(path) = self.places.find(Path::new("/"), &path, true)
         {
             self.listing.add_change(&path, change);
         }

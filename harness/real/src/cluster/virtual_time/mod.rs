@@ -12,6 +12,7 @@
 //! | `points/` | names what the nodes do, and finds the point that a fault waits for |
 //! | `delays` | finds the call or the message that a stall or a delay hits |
 //! | `footprint` | lists the variables and files that a run uses, for an archive or a sweep |
+//! | `machine_sockets` | finds the sockets of the machine to which programs have tried to connect |
 //! | `inspection` | asks the programs for their stacks, in a run that is made only for that |
 //! | `usage` | says whose CPU time is measured or charged |
 //! | `orders` | what the controller and the agents ask of the simulator |
@@ -22,6 +23,8 @@ mod delays;
 mod footprint;
 #[cfg(all(any(target_arch = "x86_64", target_arch = "aarch64"), target_env = "gnu"))]
 mod inspection;
+#[cfg(all(any(target_arch = "x86_64", target_arch = "aarch64"), target_env = "gnu"))]
+mod machine_sockets;
 pub mod orders;
 #[cfg(all(any(target_arch = "x86_64", target_arch = "aarch64"), target_env = "gnu"))]
 mod points;

@@ -7,20 +7,23 @@ pub use aftermath_lockstep::{join, refused_calls};
 use super::delays::Delays;
 use super::footprint::Footprint;
 use super::inspection::Inspection;
+use super::machine_sockets::TriedSockets;
 use super::orders::{Order, watches_points};
 use super::points::Watch;
 use super::usage;
-use crate::cluster::host::syncs::Syncs;
+use crate::cluster::host::syncs::{Syncs, open_disk, prepare_rename};
 use crate::cluster::host::topology::Topology;
 use crate::cluster::sandbox::exchange::{self, Response};
 use crate::cluster::sandbox::stop::{self, ListedProcess};
-use crate::cluster::sandbox::{layout, snapshot, start};
+use crate::cluster::sandbox::{layout, machine_cover, snapshot, start};
+use crate::disk::{Device, Layer};
+use crate::isolation::Places;
 use aftermath_core::cluster::ClusterSpec;
 use aftermath_core::dependencies::MachineChange;
 use aftermath_core::faults::LinkEffect;
 use aftermath_core::finding::Access;
 use aftermath_core::workload::WorkloadPlan;
-use aftermath_interpose::trace::{Begun, Cut, SyncCall};
+use aftermath_interpose::trace::{Begun, Cut, Edit, SyncCall};
 use aftermath_lockstep::{
     Answer, Delay, Ending, Event, Host, HostProcess, Inspector, Network, Reaction, StallOrder,
     StartOrder, Supervisor,
@@ -55,10 +58,13 @@ pub fn run(
     let disk = |host: &Host| Disk {
         host: host.name.clone(),
         has_copies: with_copies.contains(&host.name),
+        has_image: spec.nodes().any(|(name, role)| name == host.name && role.image.is_some()),
         ..Disk::default()
     };
     let delays = Delays::new(spec, plan, &hosts);
-    let footprint = Footprint::of(spec).map(|footprint| Rc::new(RefCell::new(footprint)));
+    let places = Places::read(layout::COVER.as_ref())?;
+    let findings = Rc::new(RefCell::new(Findings::default()));
+    let footprint = Footprint::of(spec, &places).map(|footprint| Rc::new(RefCell::new(footprint)));
     let watch = Rc::new(RefCell::new(Watch::new(spec, plan, &hosts, footprint.is_some())));
     let inspection = Inspection::requested(&hosts, nodes.len());
     let is_inspected = inspection.is_some();
@@ -68,6 +74,9 @@ pub fn run(
         start_order,
         inspection,
         footprint: footprint.clone(),
+        has_claims: Layer::open(layout::COVER.as_ref(), "")?.is_some(),
+        places,
+        findings: Rc::clone(&findings),
         watch: Rc::clone(&watch),
         watches_points: watches_points(spec, plan)
             || plan.observes_points
@@ -106,6 +115,9 @@ pub fn run(
         Some(why) => response.recorded.impossible = Some(format!("{why}; {HINT}")),
         None => response.recorded.hash = Some(hash),
     }
+    let Findings { sockets, failed_edit } = findings.take();
+    response.recorded.impossible = failed_edit.or(response.recorded.impossible);
+    machine_cover::add_socket_notes(&mut response.recorded, sockets.notes(&spec.folder));
     footprint.map_or(Ok(()), |footprint| footprint.borrow().write())?;
     response.start = start;
     response.recorded.calls = calls;
@@ -121,7 +133,19 @@ fn start_order(spec: &ClusterSpec, hosts: &[Host]) -> Option<StartOrder> {
     Some(StartOrder { file, is_replay, hosts, files_since_ns })
 }
 
+/// What the simulator has found out about the machine's files.
+#[derive(Default)]
+struct Findings {
+    sockets: TriedSockets,
+    /// Set if a change could not be followed, so that a loss might be aftermath's own.
+    failed_edit: Option<String>,
+}
+
 struct Faults {
+    places: Places,
+    /// Whether the run follows which host changes which file of the machine.
+    has_claims: bool,
+    findings: Rc<RefCell<Findings>>,
     start_order: Option<StartOrder>,
     inspection: Option<Inspection>,
     start_offset_ns: i64,
@@ -145,12 +169,28 @@ struct Disk {
     host: String,
     /// Set if a fault needs it.
     syncs: Option<Syncs>,
+    /// Takes the claims of a host that has no `syncs`, or none yet.
+    untraced: Option<Device>,
+    has_image: bool,
     /// Whether its files are copied. Copying starts with the first flush.
     has_copies: bool,
     /// Whether its store names the write at which a fault has halted the host.
     has_last_write: bool,
     delayed: u64,
     failed: u64,
+}
+
+impl Disk {
+    fn device(&mut self) -> io::Result<&mut Device> {
+        if let Some(syncs) = &mut self.syncs {
+            return Ok(&mut syncs.disk);
+        }
+        let opened = match self.untraced.take() {
+            Some(device) => device,
+            None => Device::new(open_disk(&self.host, layout::outside)?),
+        };
+        Ok(self.untraced.insert(opened))
+    }
 }
 
 impl Supervisor for Faults {
@@ -173,6 +213,7 @@ impl Supervisor for Faults {
                 let host = host.ok_or(ErrorKind::NotFound)?;
                 // A fault may have changed the store since the last start of this host.
                 self.disks[host].syncs = None;
+                self.disks[host].untraced = None;
                 return Ok(Answer::Enter(host));
             }
             Order::Watch(folders, trace) => {
@@ -350,7 +391,27 @@ impl Supervisor for Faults {
     }
 
     fn watches_files(&self) -> bool {
-        self.footprint.is_some()
+        self.footprint.is_some() || self.has_claims
+    }
+
+    fn edit_file(&mut self, host: usize, root: &Path, edit: &Edit) {
+        let disk = &mut self.disks[host];
+        if disk.has_image {
+            return;
+        }
+        let mut noted = prepare_rename(&self.places, layout::COVER.as_ref(), root, edit);
+        if self.has_claims {
+            noted = noted.and_then(|()| disk.device()?.note_edit(edit, root));
+        }
+        if let Err(error) = noted {
+            let why =
+                format!("aftermath could not follow a change of a file by {}: {error}", disk.host);
+            self.findings.borrow_mut().failed_edit.get_or_insert(why);
+        }
+    }
+
+    fn note_unix_connection(&mut self, path: PathBuf, is_connected: bool) {
+        self.findings.borrow_mut().sockets.add(path, is_connected);
     }
 
     fn note_given_date(&mut self, host: usize) {
@@ -404,7 +465,7 @@ impl Supervisor for Faults {
 
     fn note_last_write(&mut self, host: usize, file: &Path) {
         let disk = &mut self.disks[host];
-        if let Some(syncs) = &disk.syncs {
+        if let Some(syncs) = &mut disk.syncs {
             // A file that has no identity is on no disk of a node.
             disk.has_last_write = syncs.disk.durable.note_last_write(file).is_ok();
         }

@@ -59,6 +59,7 @@ impl Fixture {
             actions: Vec::new(),
             vars: BTreeMap::new(),
             needs: BTreeMap::new(),
+            pass_through: Vec::new(),
             version_from: None,
             deterministic: false,
             needs_leaders: true,

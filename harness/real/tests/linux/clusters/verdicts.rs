@@ -42,7 +42,7 @@ pub fn no_run_holds_without_evidence_from_every_node() {
             ("replicas-differ-flaky", 1, &["11, 12, 21, 22, 23"]),
             ("unknown-writes-differ", 1, &["writes were read and then lost: 11, 21"]),
             ("discards-later", 1, &["acknowledged writes lost"]),
-            ("data-elsewhere", 3, &["n1 writes to $HERE/elsewhere.log, which no fault"]),
+            ("data-elsewhere", 3, &["n1 writes to $HERE/elsewhere.log, which this fault"]),
             ("old-snapshot", 2, &["the store had values before the load"]),
             ("probe-hangs", 3, &["n1 was not observed from", "while n2 led"]),
             ("probe-missing", 3, &["n1 was not observed from", "while n2 led"]),

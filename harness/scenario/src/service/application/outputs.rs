@@ -173,13 +173,14 @@ fn folders(entry: &Entry, on: Option<&str>, spec: &ClusterSpec) -> Option<Vec<St
     places::nodes(name, spec).map_err(|problem| entry.error("on", problem)).ok()
 }
 
-/// Only the folders of the nodes and `$RUN` are new in each run, so files elsewhere are rejected.
+/// An absolute path would differ between machines, or belong to another folder on each node.
 fn check_path(entry: &Entry, key: &str, path: &str) {
-    let inside = path.strip_prefix("$RUN/").unwrap_or(path);
+    let mut starts = ["$RUN/", "$HERE/", "$HOME/"].into_iter();
+    let inside = starts.find_map(|start| path.strip_prefix(start)).unwrap_or(path);
     if inside.starts_with(['/', '$', '~']) || inside.split('/').any(|part| part == "..") {
         let problem = Problem::new(format!("`{path}` is not a path within the run"));
         let help = "write it relative to the folder of a node, without `$DIR/`, or start it with \
-                    `$RUN/`";
+                    `$RUN/`, `$HERE/` or `$HOME/`";
         entry.error(key, problem.help(help));
     }
 }

@@ -28,13 +28,17 @@ const START_DATE: Duration = Duration::from_secs(1_798_761_600);
 pub fn copy(spec: &ClusterSpec, from: &Path, to: &Path) -> io::Result<()> {
     fs::create_dir_all(to)?;
     let nodes = spec.nodes().filter(|(_, role)| keeps(spec, role)).map(|(node, _)| node);
-    for folder in nodes.chain([layout::SHARED.to_string()]) {
+    let mut shared = vec![layout::SHARED];
+    if from.join(layout::SAVED_CHANGES).exists() {
+        shared.push(layout::SAVED_CHANGES);
+    }
+    for folder in nodes.chain(shared.iter().map(|folder| folder.to_string())) {
         prepared::copy_folder(&from.join(&folder), &to.join(&folder))?;
     }
     if goes_on_at_once(spec) {
         fs::copy(from.join(END_FILE), to.join(END_FILE))?;
         // A program may remove old files.
-        for entry in WalkDir::new(to.join(layout::SHARED)) {
+        for entry in shared.iter().flat_map(|folder| WalkDir::new(to.join(folder))) {
             let entry = entry?;
             if !entry.path_is_symlink() {
                 File::open(entry.path())?.set_modified(UNIX_EPOCH + START_DATE)?;
@@ -61,7 +65,7 @@ pub fn start_offset_ns(spec: &ClusterSpec, makes_snapshot: bool) -> i64 {
 }
 
 /// Whether a folder has a pipe, a socket or a hard link, none of which a copy keeps.
-pub fn has_special_file(folder: &str) -> bool {
+pub fn has_special_file(folder: &Path) -> bool {
     let entries = WalkDir::new(folder).into_iter().flatten();
     let mut files = entries.flat_map(|entry| fs::symlink_metadata(entry.path()));
     files.any(|it| if it.is_file() { it.nlink() > 1 } else { !it.is_dir() && !it.is_symlink() })

@@ -112,7 +112,7 @@ impl Silence {
     ) -> BTreeSet<usize> {
         if self.candidates.is_empty()
             || self.has_unsteady_catalog
-            || snapshot::has_special_file(&layout::outside(layout::SHARED))
+            || snapshot::has_special_file(layout::outside(layout::SHARED).as_ref())
         {
             return BTreeSet::new();
         }

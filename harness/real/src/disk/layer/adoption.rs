@@ -1,0 +1,101 @@
+//! Makes paths of the layer durable as they are now, because no power loss of this node can undo what
+//! the machine or another host has put there.
+
+use crate::disk::durable::Durable;
+use crate::disk::names::{Id, Kind, unless_gone};
+use crate::disk::pages::{PAGE, differences};
+use crate::isolation::changed;
+use std::collections::BTreeSet;
+use std::fs::{self, File};
+use std::io;
+use std::path::{Path, PathBuf};
+
+impl Durable {
+    fn changed(&self, path: &Path) -> PathBuf {
+        self.layer.as_ref().map_or(path.into(), |layer| changed(&layer.cover, path))
+    }
+
+    /// The identity of the durable file or folder at a path of the machine, if there is one.
+    fn durable_id(&self, path: &Path) -> Option<Id> {
+        let folder = Id::of(&fs::metadata(self.changed(path.parent()?)).ok()?).ok()?;
+        Some(self.names.as_ref()?.get(&folder)?.get(path.file_name()?)?.id)
+    }
+
+    /// Whether there is anything at one of these paths, now or in the store.
+    pub(in crate::disk) fn knows_any(&self, paths: &BTreeSet<PathBuf>) -> bool {
+        let exists = |path: &PathBuf| self.changed(path).symlink_metadata().is_ok();
+        self.names.is_some()
+            && paths.iter().any(|path| exists(path) || self.durable_id(path).is_some())
+    }
+
+    /// Makes the names and the data at these paths of the machine durable.
+    pub(in crate::disk) fn adopt(&mut self, paths: &BTreeSet<PathBuf>) -> io::Result<()> {
+        let Some(mut names) = self.names.clone() else { return Ok(()) };
+        for path in paths {
+            let (Some(parent), Some(name)) = (path.parent(), path.file_name()) else { continue };
+            let Some(folder) = unless_gone(fs::metadata(self.changed(parent)))? else { continue };
+            let (folder, stored) = (Id::of(&folder)?, self.changed(path));
+            let entry =
+                unless_gone(self.lister.entry(&stored))?.filter(|it| it.kind != Kind::Other);
+            let Some(entry) = entry else {
+                names.get_mut(&folder).and_then(|entries| entries.remove(name));
+                continue;
+            };
+            match entry.kind {
+                Kind::File => _ = unless_gone(self.overwrite(&stored))?,
+                Kind::Folder => _ = names.entry(entry.id).or_default(),
+                Kind::Link(_) | Kind::Other => {}
+            }
+            names.entry(folder).or_default().insert(name.into(), entry);
+        }
+        self.record(names)
+    }
+
+    /// Whether a path of the machine has a file that is not wholly durable.
+    fn has_unsynced_file(&self, path: &Path) -> io::Result<bool> {
+        let stored = self.changed(path);
+        let Some(about) = unless_gone(stored.symlink_metadata())?.filter(fs::Metadata::is_file)
+        else {
+            return Ok(false);
+        };
+        let id = Id::of(&about)?;
+        let (file, copy) = (File::open(stored)?, self.open_copy(id)?);
+        let mut differs =
+            self.durable_id(path) != Some(id) || copy.metadata()?.len() != about.len();
+        differences([&file, &copy], 0..about.len(), PAGE, |_, _| {
+            differs = true;
+            Ok(())
+        })?;
+        Ok(differs)
+    }
+
+    /// Before a power loss, makes durable what other hosts have done to this node's paths. Returns a
+    /// file whose changes may be this node's or another's, if there is one.
+    pub(in crate::disk) fn spare_others(&mut self) -> io::Result<Option<PathBuf>> {
+        let Some(layer) = &mut self.layer else { return Ok(None) };
+        layer.claims.refresh()?;
+        let layer = self.layer.as_ref().expect("it was there just now");
+        let (mut adopted, mut only_renamed) = (BTreeSet::new(), Vec::new());
+        let mut unclear = None;
+        for path in layer.claims.own.iter().filter(|it| layer.claims.editors.contains_key(*it)) {
+            if layer.has_other_writers(path) && layer.is_writer(path) {
+                if unclear.is_none() && self.has_unsynced_file(path)? {
+                    unclear = Some(layer.places.shown(path));
+                }
+                adopted.insert(path.clone());
+            } else if !layer.owns(path) {
+                adopted.insert(path.clone());
+            } else if layer.has_other_writers(path) {
+                only_renamed.push(self.changed(path));
+            }
+        }
+        // Losing the rest, such as the journal of a shared database, could leave an impossible state.
+        if unclear.is_some() {
+            adopted.clone_from(&layer.claims.own);
+        }
+        for file in only_renamed.iter().filter(|file| file.is_file()) {
+            self.overwrite(file)?;
+        }
+        self.adopt(&adopted).map(|()| unclear)
+    }
+}

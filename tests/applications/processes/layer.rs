@@ -1,0 +1,101 @@
+//! Data beside the code is on the node's disk: it takes power losses, and is discovered.
+//! `generated/check_moved.py` compares many more programs with their data in three places.
+
+use super::project::Project;
+use crate::support::{Ran, text_of};
+use std::fs;
+
+const OUTPUT: &str = "[outputs.items]\nhttp = 'http://api:8000/'\nkey = ['id']\nevery = '1s'";
+
+/// `keeper.py` with its data in the project. `top` and `end` are further lines of its scenario.
+fn keeper(style: &str, sync: &str, top: &str, end: &str) -> Project {
+    let project = Project::of_program(
+        "keeper.py",
+        &format!(
+            "{top}\ndrain_within = '2s'\n\
+             vars = {{ STYLE = '{style}', SYNC = '{sync}', ANSWER = 'last' }}\n\
+             [[nodes]]\nrole = 'api'\nstart = 'DATA=$HERE/data exec python3 -S $HERE/keeper.py'\n\
+             [inputs.items]\nhttp = 'POST http://api:8000/'\ncount = 3\n{end}"
+        ),
+    );
+    fs::create_dir_all(project.folder.at("data/inbox")).unwrap();
+    for item in ["items-1", "items-2", "items-3"] {
+        project.folder.write(&format!("data/inbox/{item}"), item);
+    }
+    project.folder.write("data/log", "old\n");
+    project
+}
+
+fn fault(kind: &str) -> String {
+    format!("fault = [{{ {kind} = {{ node = 'api1' }}, at = '150ms', for = '100ms' }}]")
+}
+
+fn run(project: &Project) -> Ran {
+    project.aftermath(&["run", "app.toml", "--seeds", "0..1"])
+}
+
+#[test]
+#[ignore = "gate"]
+fn a_power_loss_takes_what_is_unsynced_and_leaves_what_the_machine_had() {
+    for style in ["log", "inbox"] {
+        run(&keeper(style, "yes", &fault("power-loss"), OUTPUT)).exits(0);
+        let project = keeper(style, "no", &fault("power-loss"), OUTPUT);
+        run(&project).exits(1);
+        let records = text_of(&project.folder.at("aftermath-out/records.jsonl"));
+        assert!(records.contains("lost unsynced changes to $HERE/data/"), "{records}");
+        let history = project.records().remove(0).history.unwrap();
+        assert!(!format!("{:?}", history.anomalies).contains("old"), "{:?}", history.anomalies);
+    }
+}
+
+#[test]
+#[ignore = "gate"]
+fn a_power_loss_in_real_time_does_the_same() {
+    let top = format!("deterministic = false\n{}", fault("power-loss")).replace("150ms", "1s");
+    run(&keeper("inbox", "yes", &top, OUTPUT)).exits(0);
+    run(&keeper("inbox", "no", &top, OUTPUT)).exits(1);
+}
+
+#[test]
+#[ignore = "gate"]
+fn the_loss_of_a_machine_takes_even_what_is_synced() {
+    run(&keeper("log", "yes", &fault("machine-loss"), OUTPUT)).exits(1);
+}
+
+#[test]
+#[ignore = "gate"]
+fn a_fault_that_cannot_reach_the_data_is_no_pass() {
+    let other_writer =
+        format!("{OUTPUT}\n[[nodes]]\nrole = 'b'\nstart = 'exec sleep 999 >>$HERE/data/log'");
+    let passed = format!("pass_through = ['data/log']\n{}", fault("power-loss"));
+    for (top, end, reason) in [
+        (&*fault("power-loss"), &*other_writer, "and another host both write $HERE/data/log"),
+        (&fault("storage-full"), OUTPUT, "writes to $HERE/data/log, which this fault"),
+        (&passed, OUTPUT, "writes to $HERE/data/log, which this fault"),
+    ] {
+        let printed = run(&keeper("log", "no", top, end)).exits(3).unwrapped();
+        assert!(printed.contains(reason), "{printed}");
+    }
+}
+
+#[test]
+#[ignore = "gate"]
+fn a_power_loss_leaves_the_files_of_another_node_which_all_nodes_see() {
+    let other = "[[nodes]]\nrole = 'b'\n\
+        start = 'until grep -q items $HERE/data/log; do sleep .02; done; echo b >$HERE/data/b; exec sleep 999'\n\
+        [outputs.of_b]\nfiles = '$HERE/data/b'\nrows = [{ line = 'b' }]";
+    run(&keeper("log", "yes", &fault("power-loss"), &format!("{OUTPUT}\n{other}"))).exits(0);
+}
+
+#[test]
+#[ignore = "gate"]
+fn files_beside_the_code_are_discovered_under_their_own_paths() {
+    for (style, place) in
+        [("files", "$HERE/data/done/items-*.txt"), ("sqlite", "$HERE/data/items.db")]
+    {
+        let project = keeper(style, "no", "", "");
+        let sweep = ["sweep", "app.toml", "--faults", "power-loss", "--fail-fast", "--all"];
+        let printed = project.aftermath(&sweep).exits(1).unwrapped();
+        assert!(printed.contains(place) && !printed.contains("cover-of"), "{printed}");
+    }
+}
