@@ -152,6 +152,7 @@ jobs:
     steps:
       - uses: actions/checkout@v4
       - run: rustup toolchain install "$RUST" --profile minimal --no-self-update
+      - run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
       - run: .ci/install-engines
       - run: cargo "+$RUST" build --release --locked --features engines
       # Exit code 3: a fault hit no message. That proves nothing and breaks nothing.

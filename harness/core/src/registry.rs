@@ -82,6 +82,8 @@ pub struct Program {
     pub command: Vec<String>,
     /// The folder in which it is started.
     pub folder: PathBuf,
+    /// The paths of the machine that it can really change or connect to, as the scenario has them.
+    pub pass_through: Vec<String>,
 }
 
 /// A service that scenarios can name.

@@ -11,6 +11,7 @@ use crate::images::byte_code;
 use crate::os::{guard, process};
 use crate::queues::consumer;
 use crate::queues::engines::{consume_from, embedded};
+use crate::queues::{engines::run_job, nobody, sandbox::inside};
 use crate::{pair, tracer};
 
 /// If this process was started as a part of a run, runs that part and exits.
@@ -22,6 +23,10 @@ pub fn run_part() {
         Some(process::PART) => process::main(arguments),
         Some(consumer::PART) => consumer::main(arguments, consume_from),
         Some(embedded::PART) => embedded::main(arguments),
+        Some(inside::SANDBOX) => inside::sandbox(),
+        Some(inside::FIRST_PROCESS) => inside::first_process(arguments),
+        Some(inside::RUNNER) => inside::runner(run_job),
+        Some(nobody::PART) => nobody::main(arguments),
         Some(pair::PART) => pair::main(arguments),
         Some(tracer::PART) => tracer::main(arguments),
         Some(byte_code::PART) => byte_code::main(arguments),

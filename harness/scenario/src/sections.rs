@@ -330,6 +330,9 @@ pub struct Engine {
     /// Whether the consumer combines several inputs into one output, which carries the id of one of
     /// them.
     pub aggregates: bool,
+    /// The value of the top-level key, which is no key of this table.
+    #[serde(skip)]
+    pub pass_through: Vec<String>,
 }
 
 #[derive(Clone, Copy, Debug, Serialize, Deserialize, JsonSchema)]

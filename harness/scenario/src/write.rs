@@ -208,6 +208,7 @@ pub(super) fn service_keys(
         drain_within: config.drain_within_ns.map(Time),
         system: config.system.clone(),
         service: (engine.is_none() && config.cluster().is_none()).then(service),
+        pass_through: engine.iter().flat_map(|engine| engine.pass_through.clone()).collect(),
         engine: engine.map(|engine| Engine { promises: Some(vec![config.claims]), ..engine }),
         input: Some(input(&config.input, &config.kept, config.pace, named)),
         cluster,

@@ -12,6 +12,7 @@ use super::sink::Sink;
 use crate::os::spawn::subprocess;
 use aftermath_core::Options;
 use aftermath_core::claims::Claims;
+use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::convert::Infallible;
 use std::ffi::OsString;
@@ -59,6 +60,15 @@ impl Wiring {
         let claim = Claims::ALL.into_iter().find(|claims| claim == claims.name())?;
         Some(Wiring { port, sink: sink?.into(), claim })
     }
+}
+
+/// A consumer of the user's own.
+#[derive(Serialize, Deserialize)]
+pub struct CustomConsumer {
+    /// Its program and arguments.
+    pub command: Vec<String>,
+    /// The absolute path of the folder in which it starts.
+    pub folder: PathBuf,
 }
 
 /// Options of the engine, by their names.

@@ -10,7 +10,7 @@ use aftermath_core::{OptionDoc, Options};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 use std::io;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::Command;
 use std::time::Duration;
 use tokio::time::{Instant, timeout};
@@ -115,11 +115,6 @@ pub trait Engine: 'static {
     /// Rejects options that the installed version does not support.
     fn check(_options: &Options) -> Result<()> {
         Ok(())
-    }
-
-    /// Where the folder of a run is created.
-    fn temp_dir() -> PathBuf {
-        std::env::temp_dir()
     }
 
     /// The command that starts it on its data, the first time and after a crash.

@@ -1,10 +1,13 @@
 //! The runs of an engine, as scenarios and the judge see them.
 
+use super::consumer::CustomConsumer;
 use super::engine::Engine;
 use super::run::fault::{Action, action};
-use super::run::{Baseline, HOSTS, run};
+use super::run::{Baseline, HOSTS};
+use super::sandbox::{self, exchange::Job, places};
 use super::source::leaves;
 use super::values;
+use crate::cluster::machine;
 use crate::os::installed;
 use crate::tracer;
 use aftermath_core::hosts::{
@@ -35,8 +38,22 @@ impl<E: Engine> Runs<E> {
     }
 
     fn run_once(&self, plan: &HostsPlan, baseline: Option<Baseline>) -> Reference {
-        let made = run::<E>(plan, &self.options, self.consumer.as_ref(), baseline);
-        made.map_err(|error| error.to_string().into())
+        let consumer = match &self.consumer {
+            Some(program) => {
+                let folder = places::folder_of(program)?;
+                Some(CustomConsumer { command: program.command.clone(), folder })
+            }
+            None => None,
+        };
+        let options = self.options.iter().map(|(name, value)| (name.into(), value.into()));
+        let job = Job {
+            engine: E::NAME.to_string(),
+            options: options.collect(),
+            consumer,
+            plan: plan.clone(),
+            baseline,
+        };
+        Ok(sandbox::run(job, places::cover(self.consumer.as_ref())?)??)
     }
 
     /// The reference run of a custom consumer, made once for each plan.
@@ -72,6 +89,12 @@ impl<E: Engine> Hosts for Runs<E> {
                 values::unstable(&reference.outputs, &result.outputs, &second.outputs);
         }
         Ok(Response::Inputs(result))
+    }
+
+    fn note(&self) -> Option<String> {
+        // `check` has reported the error.
+        let notes = places::notes(self.consumer.as_ref()?).ok()?;
+        (!notes.is_empty()).then(|| notes.join("\n      "))
     }
 
     fn capabilities(&self) -> Capabilities {
@@ -116,14 +139,22 @@ impl<E: Engine> Hosts for Runs<E> {
             }
         }
         E::check(&self.options)?;
-        match &self.consumer {
-            Some(Program { command, folder }) if !is_there(&command[0], folder) => {
-                let why =
-                    format!("there is no program `{}` for the consumer: install it", command[0]);
-                Err(why.into())
-            }
-            _ => Ok(()),
-        }
+        self.consumer.as_ref().map_or(Ok(()), check_consumer)?;
+        Ok(sandbox::probe()?)
+    }
+}
+
+fn check_consumer(program: &Program) -> Result<(), RunError> {
+    let name = &program.command[0];
+    if !is_there(name, &program.folder) {
+        return Err(format!("there is no program `{name}` for the consumer: install it").into());
+    }
+    places::cover(Some(program))?;
+    // Only some of these words name files, and the others are ignored.
+    let words = Vec::from_iter(program.command.iter().map(String::as_str));
+    match machine::folder::lack(&places::folder_of(program)?, &words) {
+        Some(lack) => Err(format!("{}\n  {}", lack.what, lack.remedies.join("\n  ")).into()),
+        None => Ok(()),
     }
 }
 

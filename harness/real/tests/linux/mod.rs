@@ -2,6 +2,7 @@
 
 mod clusters;
 mod consumers;
+mod isolation;
 mod suite;
 mod verdicts;
 
@@ -33,6 +34,9 @@ pub fn main() -> ExitCode {
     if std::env::args().nth(1).is_some_and(|argument| argument == consumers::COMMAND) {
         consumers::main();
     }
+    if std::env::args().nth(1).is_some_and(|argument| argument == isolation::CONNECT) {
+        return isolation::connect();
+    }
     clusters::run_part();
     let mut tests = vec![
         slow(each_promise_is_kept_when_processes_die),
@@ -40,13 +44,14 @@ pub fn main() -> ExitCode {
         quick(an_engine_that_is_not_installed_is_told_with_its_package),
         slow(a_killed_command_leaves_nothing),
         slow(a_queue_that_syncs_loses_nothing_with_its_power),
-        quick(a_consumer_that_ends_by_itself_is_named),
+        quick(a_consumer_that_ends_by_itself_is_named).needs(isolation::has_namespaces),
         slow(a_command_that_is_interrupted_twice_leaves_nothing),
         slow(a_consumer_that_acknowledges_first_breaks_its_promise).alone(),
         slow(an_interrupted_command_finishes_its_runs_and_leaves_nothing).alone(),
         slow(verdicts::no_buggy_consumer_holds_and_every_corrected_one_does).alone(),
         slow(verdicts::one_changed_output_breaks_exactly_once).alone(),
     ];
+    tests.extend(isolation::tests());
     tests.extend(clusters::tests());
     suite::run(tests)
 }
@@ -202,6 +207,14 @@ fn impossible_faults_are_refused_before_the_first_run() {
     let cases = [
         (text.clone(), "there is no program `no-such-program`"),
         (text.replace("process-crash", "storage-lose"), "can only lose power"),
+        (format!("pass_through = ['absent']\n{}", busy("['sh']")), "has absent, which cannot be"),
+        (
+            format!(
+                "pass_through = ['.']\n{}",
+                text.replace(", consumer = [\"no-such-program\"]", "")
+            ),
+            "the built-in consumer uses no path",
+        ),
         (text.replace("embedded", "nowhere"), "this program has no engine `nowhere`"),
     ];
     for (text, told) in cases {

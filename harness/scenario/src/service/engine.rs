@@ -11,7 +11,7 @@ use aftermath_core::{EngineEntry, Options, PROMISES, Program, ServiceEntry};
 use aftermath_tables::diagnostic::{Problem, suggest};
 
 /// The keys of a run that engines have, too.
-pub const KEYS: &[&str] = &["system", "engine", "input", "fault", "drain_within"];
+pub const KEYS: &[&str] = &["system", "engine", "input", "fault", "drain_within", "pass_through"];
 
 fn find<'r>(name: &str, reader: &Reader<'r>) -> Option<&'r EngineEntry> {
     reader.registry.engines().iter().find(|entry| entry.name == name)
@@ -50,7 +50,13 @@ pub fn entry(settings: &Settings, said: &Engine, reader: &Reader) -> Option<Serv
     let program = |command: &Vec<String>| Program {
         command: command.clone(),
         folder: reader.recordings.folder().to_path_buf(),
+        pass_through: said.pass_through.clone(),
     };
+    if said.consumer.is_none() && !said.pass_through.is_empty() {
+        let error = Problem::new("the built-in consumer uses no path of this machine");
+        let help = "remove `pass_through`, or name your own consumer in `engine.consumer`";
+        settings.key_error("pass_through", error.help(help));
+    }
     let options = Options::resolve(entry.options, &given(&said.options.0));
     let hosts = (entry.hosts)(options, said.consumer.as_ref().map(program));
     if said.consumer.is_some()

@@ -261,6 +261,7 @@ pub fn read(reader: &Reader, mut settings: Settings) -> Vec<ServiceConfig> {
     let mut engine: Option<Engine> = settings.get("engine").and_then(|_| settings.read("engine"));
     if let Some(engine) = &mut engine {
         engine.promises = engine.guarantee.take().or(engine.promises.take());
+        engine.pass_through = nodes::pass_through(settings);
     }
     let (kind, service) = match &engine {
         Some(engine) => ("engine", engine::entry(settings, engine, reader)),

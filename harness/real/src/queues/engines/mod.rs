@@ -3,8 +3,11 @@
 use crate::queues::consumer::{Given, Wiring, consume};
 use crate::queues::engine::{Client, Engine};
 use crate::queues::hosts::Runs;
+use crate::queues::run::run;
+use crate::queues::sandbox::exchange::{Job, Response};
 use aftermath_core::{EngineEntry, Options};
 use std::io;
+use std::path::Path;
 use std::sync::Arc;
 
 macro_rules! engines { ($($file:ident::$Engine:ident)*) => {
@@ -19,6 +22,17 @@ macro_rules! engines { ($($file:ident::$Engine:ident)*) => {
             return consume::<$file::$Engine>(wiring, &options);
         })*
         Err(io::Error::other(format!("there is no engine `{name}`")))
+    }
+
+    /// Makes a run inside its sandbox, with its files in `folder`.
+    pub fn run_job(job: Job, folder: &Path) -> Response {
+        $(if job.engine == $file::$Engine::NAME {
+            let options = Options::resolve($file::$Engine::OPTIONS, &job.options);
+            let consumer = job.consumer.as_ref();
+            let made = run::<$file::$Engine>(&job.plan, &options, consumer, job.baseline, folder);
+            return made.map_err(|error| error.to_string());
+        })*
+        Err(format!("there is no engine `{}`", job.engine))
     }
 } }
 

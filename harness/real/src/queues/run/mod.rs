@@ -9,19 +9,22 @@ mod processes;
 mod supervisor;
 
 use crate::os::delays::Delays;
+use crate::queues::consumer::CustomConsumer;
 use crate::queues::engine::{ConsumerData, Count, Engine};
 use crate::queues::sink::Sink;
 use crate::queues::source::Source;
 use crate::throughput::most_per_s;
+use aftermath_core::Options;
 use aftermath_core::claims::Claims;
 use aftermath_core::hosts::{Computer, HostEnd, HostsPlan, Output, RunResult, Sent};
 use aftermath_core::seed::Seed;
-use aftermath_core::{Options, Program};
 use drain::{Drain, Timeouts};
 use fault::{Action, Fault, Link, Part, State};
 use processes::{Processes, TICK};
+use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 use std::io;
+use std::path::Path;
 use std::thread::available_parallelism;
 use supervisor::Supervisor;
 use tokio::time::{Instant, sleep};
@@ -37,7 +40,7 @@ const ENGINE_ASKED: u64 = 10_000_000;
 const DRAIN_ASKED: u64 = 50_000_000;
 
 /// The normal end of a run, as the reference run of a custom consumer shows it.
-#[derive(Clone, Default)]
+#[derive(Clone, Default, Serialize, Deserialize)]
 pub struct Baseline {
     /// Accepted inputs without an output.
     filtered: BTreeSet<u64>,
@@ -46,15 +49,16 @@ pub struct Baseline {
 }
 
 /// Makes a run, and returns it with the state in which it ended. A run without a `baseline` is a
-/// reference run.
+/// reference run. The files of the run go into `folder`.
 ///
 /// # Errors
 /// When a process cannot be started, or is not ready.
 pub fn run<E: Engine>(
     plan: &HostsPlan,
     options: &Options,
-    program: Option<&Program>,
+    program: Option<&CustomConsumer>,
     baseline: Option<Baseline>,
+    folder: &Path,
 ) -> io::Result<(RunResult, Baseline)> {
     let timeouts = Timeouts::new(plan, program.is_some(), baseline.is_none());
     let claim = Claims::ALL.into_iter().find(|claims| claims.name() == plan.variant);
@@ -65,7 +69,8 @@ pub fn run<E: Engine>(
         let faults = faults.map_err(io::Error::other)?;
         let loses_power = faults.iter().any(|fault| fault.action == Action::CutPower);
         let power = loses_power.then_some(Seed(plan.seed));
-        let started = Processes::<E>::start(claim, power, timeouts.start, options, program).await;
+        let started =
+            Processes::<E>::start(claim, power, timeouts.start, options, program, folder).await;
         let (processes, sink) = started?;
         let cpu_before_ns = processes.cpu_ns();
         let mut world = World {

@@ -6,18 +6,19 @@ use crate::disk::{self, Durable, Model, Remains};
 use crate::os::guard::Guard;
 use crate::os::identity::Identity;
 use crate::os::process::Process;
-use crate::queues::consumer::{self, Wiring};
+use crate::queues::consumer::{self, CustomConsumer, Wiring};
 use crate::queues::engine::{Client, ConsumerData, Count, Engine, Site, connect, in_time};
+use crate::queues::nobody;
 use crate::queues::proxy::{Port, Proxy};
 use crate::queues::sink::{Row, Sink};
 use crate::tracer;
+use aftermath_core::Options;
 use aftermath_core::claims::Claims;
 use aftermath_core::hosts::Exit;
 use aftermath_core::seed::Seed;
-use aftermath_core::{Options, Program};
 use rustix::process::Signal;
 use std::io;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
@@ -46,7 +47,7 @@ pub struct Processes<'p, E: Engine> {
     proxies: [Proxy; 2],
     options: &'p Options,
     /// The consumer, if it is not our own.
-    program: Option<&'p Program>,
+    program: Option<&'p CustomConsumer>,
     claim: Claims,
     /// CPU time of processes that were killed, ns.
     spent_ns: u64,
@@ -64,9 +65,10 @@ impl<'p, E: Engine> Processes<'p, E> {
         power: Option<Seed>,
         timeout_ns: u64,
         options: &'p Options,
-        program: Option<&'p Program>,
+        program: Option<&'p CustomConsumer>,
+        folder: &Path,
     ) -> io::Result<(Self, Sink)> {
-        let guard = Guard::start(&E::temp_dir())?;
+        let guard = Guard::start(folder)?;
         let port = Port::draw()?;
         let more_ports = [Port::draw()?, Port::draw()?];
         let proxies = [Proxy::new(port.number)?, Proxy::new(port.number)?];
@@ -197,7 +199,8 @@ impl<'p, E: Engine> Processes<'p, E> {
         let data = &self.data();
         let port = self.port.number;
         let more_ports = self.more_ports.each_ref().map(|port| port.number);
-        let mut command = E::command(&Site { data, port, more_ports, options: self.options })?;
+        let command = E::command(&Site { data, port, more_ports, options: self.options })?;
+        let mut command = nobody::unless_ordinary_user(command);
         if self.power.is_some() {
             command = tracer::around(&command, data, &self.store())?;
         }
@@ -249,12 +252,9 @@ impl<'p, E: Engine> Processes<'p, E> {
 
     pub fn start_consumer(&mut self) -> io::Result<()> {
         let mut command = match self.program {
-            Some(Program { command: words, folder }) => {
+            Some(CustomConsumer { command: words, folder }) => {
                 let mut command = Command::new(&words[0]);
-                command.args(&words[1..]);
-                if !folder.as_os_str().is_empty() {
-                    command.current_dir(folder);
-                }
+                command.args(&words[1..]).current_dir(folder);
                 command
             }
             None => consumer::command(E::NAME, self.options),

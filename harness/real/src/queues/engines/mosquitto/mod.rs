@@ -56,11 +56,8 @@ impl Engine for Mosquitto {
              persistence_location {data}/\nautosave_interval {saves}\n\
              max_queued_messages {MAX_QUEUED}\nset_tcp_nodelay true\n"
         );
-        // As root it would change the user, who may not write the folder.
-        let is_root = rustix::process::geteuid().is_root();
-        let user = if is_root { "user root\n" } else { "" };
         let file = site.data.join("mosquitto.conf");
-        std::fs::write(&file, settings + user)?;
+        std::fs::write(&file, settings)?;
         let mut command = Command::new(find(PROGRAM).unwrap_or_else(|| PROGRAM.into()));
         command.arg("-c").arg(file);
         Ok(command)

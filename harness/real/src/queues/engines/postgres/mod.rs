@@ -8,20 +8,15 @@ use crate::queues::left_out as client;
 use crate::os::installed::{find, version};
 use crate::queues::engine::{Engine, Site};
 use aftermath_core::{OptionDoc, OptionKind};
-use std::fs::{Permissions, set_permissions};
 use std::io;
-use std::os::unix::fs::{PermissionsExt, chown};
 use std::path::PathBuf;
 use std::process::Command;
 
 /// Debian keeps the programs of each version in a folder here, which is not on the path.
 const VERSIONS: &str = "/usr/lib/postgresql";
 
-/// The user and the group `nobody`: PostgreSQL refuses to run as root.
-const NOBODY: u32 = 65534;
-
-/// Creates the cluster if there is none, and becomes the server. Any local user can reach the port,
-/// and a superuser could run programs, so only the ordinary role `aftermath` may connect.
+/// Creates the cluster if there is none, and becomes the server. Clients connect as the ordinary role
+/// `aftermath`, as they would in production.
 const START: &str = r#"
 set -e
 programs=$1 data=$2
@@ -66,25 +61,8 @@ impl Engine for Postgres {
         version(programs().unwrap_or_default().join("postgres"), "--version")
     }
 
-    /// As root the server runs as `nobody`, who may not be able to enter `TMPDIR`.
-    fn temp_dir() -> PathBuf {
-        let folder = std::env::temp_dir();
-        let folder = folder.canonicalize().unwrap_or(folder);
-        let mut ancestors = folder.ancestors().filter_map(|path| path.metadata().ok());
-        let is_private = ancestors.any(|entry| entry.permissions().mode() & 0o001 == 0);
-        if is_private && rustix::process::geteuid().is_root() { "/tmp".into() } else { folder }
-    }
-
     fn command(site: &Site) -> io::Result<Command> {
         let mut command = Command::new("sh");
-        if rustix::process::geteuid().is_root() {
-            chown(site.data, Some(NOBODY), Some(NOBODY))?;
-            // The umask may have closed the folder of the run.
-            set_permissions(site.data.join(".."), Permissions::from_mode(0o711))?;
-            command = Command::new("setpriv");
-            command.arg(format!("--reuid={NOBODY}")).arg(format!("--regid={NOBODY}"));
-            command.args(["--clear-groups", "sh"]);
-        }
         command.args(["-c", START, "sh"]);
         command.arg(programs().unwrap_or_default()).arg(site.data.join("data"));
         command.args(["-h", "127.0.0.1", "-p", &site.port.to_string(), "-k", ""]);
