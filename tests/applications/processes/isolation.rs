@@ -81,7 +81,8 @@ impl Machine {
         let before = self.state();
         let mut sweep = self.command(&[SWEEP, &["--out", "killed"]].concat()).spawn().unwrap();
         let deadline = Instant::now() + Duration::from_secs(120);
-        let has_runs = || fs::read_dir(self.top.join("killed/runs")).is_ok_and(|it| it.count() > 1);
+        let has_runs =
+            || fs::read_dir(self.top.join("killed/runs/app/base")).is_ok_and(|it| it.count() > 1);
         while !has_runs() && Instant::now() < deadline && sweep.try_wait().unwrap().is_none() {
             std::thread::sleep(Duration::from_millis(10));
         }

@@ -5,6 +5,8 @@ use super::project::Project;
 use crate::support::{Ran, text_of};
 use std::fs;
 
+const STEP: &str = "{ step = 'answer POST / from c1', nth = 2 }";
+
 const OUTPUT: &str = "[outputs.items]\nhttp = 'http://api:8000/'\nkey = ['id']\nevery = '1s'";
 
 /// `keeper.py` with its data in the project. `top` and `end` are further lines of its scenario.
@@ -26,8 +28,9 @@ fn keeper(style: &str, sync: &str, top: &str, end: &str) -> Project {
     project
 }
 
+/// A fault right after the second answer. Real time has no steps, so there it comes a second later.
 fn fault(kind: &str) -> String {
-    format!("fault = [{{ {kind} = {{ node = 'api1' }}, at = '150ms', for = '100ms' }}]")
+    format!("fault = [{{ {kind} = {{ node = 'api1' }}, at = {STEP}, for = '100ms' }}]")
 }
 
 fn run(project: &Project) -> Ran {
@@ -51,7 +54,7 @@ fn a_power_loss_takes_what_is_unsynced_and_leaves_what_the_machine_had() {
 #[test]
 #[ignore = "gate"]
 fn a_power_loss_in_real_time_does_the_same() {
-    let top = format!("deterministic = false\n{}", fault("power-loss")).replace("150ms", "1s");
+    let top = format!("deterministic = false\n{}", fault("power-loss")).replace(STEP, "'1s'");
     run(&keeper("inbox", "yes", &top, OUTPUT)).exits(0);
     run(&keeper("inbox", "no", &top, OUTPUT)).exits(1);
 }
@@ -67,13 +70,23 @@ fn the_loss_of_a_machine_takes_even_what_is_synced() {
 fn a_fault_that_cannot_reach_the_data_is_no_pass() {
     let other_writer =
         format!("{OUTPUT}\n[[nodes]]\nrole = 'b'\nstart = 'exec sleep 999 >>$HERE/data/log'");
-    let passed = format!("pass_through = ['data/log']\n{}", fault("power-loss"));
+    let passed = format!("pass_through = ['data/audit']\n{}", fault("power-loss"));
     for (top, end, reason) in [
         (&*fault("power-loss"), &*other_writer, "and another host both write $HERE/data/log"),
         (&fault("storage-full"), OUTPUT, "writes to $HERE/data/log, which this fault"),
-        (&passed, OUTPUT, "writes to $HERE/data/log, which this fault"),
+        (&passed, OUTPUT, "writes to $HERE/data/audit, which this fault"),
     ] {
-        let printed = run(&keeper("log", "no", top, end)).exits(3).unwrapped();
+        let project = keeper("log", "no", top, end);
+        project.folder.write("data/audit", "");
+        if top == passed {
+            project.edit(
+                "keeper.py",
+                "DATA / \"log\", f",
+                "DATA / \"audit\", name, \"a\"); write(DATA / \"log\", f",
+            );
+            project.edit("app.toml", "SYNC = 'no'", "SYNC = 'yes'");
+        }
+        let printed = run(&project).exits(3).unwrapped();
         assert!(printed.contains(reason), "{printed}");
     }
 }
@@ -82,9 +95,48 @@ fn a_fault_that_cannot_reach_the_data_is_no_pass() {
 #[ignore = "gate"]
 fn a_power_loss_leaves_the_files_of_another_node_which_all_nodes_see() {
     let other = "[[nodes]]\nrole = 'b'\n\
-        start = 'until grep -q items $HERE/data/log; do sleep .02; done; echo b >$HERE/data/b; exec sleep 999'\n\
-        [outputs.of_b]\nfiles = '$HERE/data/b'\nrows = [{ line = 'b' }]";
+        start = 'until grep -q items $HERE/data/log; do sleep .02; done; printf \"n\\nb\\n\" >$HERE/data/b.csv; exec sleep 999'\n\
+        [outputs.of_b]\nfiles = '$HERE/data/b.csv'\nrows = [{ n = 'b' }]";
     run(&keeper("log", "yes", &fault("power-loss"), &format!("{OUTPUT}\n{other}"))).exits(0);
+}
+
+#[test]
+#[ignore = "gate"]
+fn no_other_host_makes_the_data_of_a_node_durable_by_naming_its_file() {
+    for script in ["ln log copy", "mv log old; mv old log"] {
+        let other = format!(
+            "{OUTPUT}\n[[nodes]]\nrole = 'b'\nstart = 'cd $HERE/data; \
+             until grep -q items log; do sleep .02; done; {script}; exec sleep 999'"
+        );
+        let project = keeper("log", "no", &fault("power-loss"), &other);
+        run(&project).exits(1);
+        let lost = format!("{:?}", project.records().remove(0).history.unwrap().anomalies);
+        assert!(lost.contains("items-1"), "{script}: {lost}");
+    }
+}
+
+#[test]
+#[ignore = "gate"]
+fn synced_files_survive_the_undone_rename_of_a_folder_of_the_machine() {
+    let project = keeper("files", "yes", &fault("power-loss"), OUTPUT);
+    fs::create_dir_all(project.folder.at("data/done/new")).unwrap();
+    let rotate = r#"write(done / ("old" if (done / "old").exists() else "new") / name, name)
+        if name == "items-2" and not (done / "old").exists():
+            (done / "new").rename(done / "old")"#;
+    project.edit("keeper.py", r#"write(done / f"{name}.txt", name)"#, rotate);
+    run(&project).exits(0);
+    let records = text_of(&project.folder.at("aftermath-out/records.jsonl"));
+    assert!(records.contains("lost unsynced changes to $HERE/data/done/"), "{records}");
+}
+
+#[test]
+#[ignore = "gate"]
+fn a_name_such_as_cache_does_not_excuse_data_that_a_fault_has_missed() {
+    let project = keeper("files", "no", &fault("storage-full"), OUTPUT);
+    fs::create_dir(project.folder.at(".cache")).unwrap();
+    project.edit("app.toml", "DATA=$HERE/data", "DATA=$HERE/.cache");
+    let printed = run(&project).exits(3).unwrapped();
+    assert!(printed.contains("writes to $HERE/.cache/done/"), "{printed}");
 }
 
 #[test]

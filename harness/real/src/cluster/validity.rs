@@ -58,7 +58,7 @@ pub enum Reach {
 }
 
 /// A file that a node writes beyond the reach of a fault, as a scenario would name it.
-pub fn file_outside(run: &Run, node: &Node, reach: Reach) -> Option<String> {
+pub fn file_outside(node: &Node, reach: Reach) -> Option<String> {
     if let Some(image) = node.role.unpacked() {
         return file_outside_volumes(node, image);
     }
@@ -73,7 +73,7 @@ pub fn file_outside(run: &Run, node: &Node, reach: Reach) -> Option<String> {
     let open = open_outside(node).into_iter().map(|file| places.without_alias(&file));
     let mut files = BTreeSet::from_iter(open.filter(|file| !is_reached(file)));
     if let Some(layer) = &layer {
-        files.extend(layer.passed_changes().iter().skip(disk.passed_before_load).cloned());
+        files.extend(layer.unreached_changes().iter().skip(disk.unreached_before_load).cloned());
     }
     if reach == Reach::OwnFolders || layer.is_none() {
         let may_be_own = |file: &&PathBuf| layer.as_ref().is_none_or(|it| it.has_claimed(file));
@@ -81,7 +81,7 @@ pub fn file_outside(run: &Run, node: &Node, reach: Reach) -> Option<String> {
             Written::over_machine().since(&disk.layer_before_load).filter(may_be_own).cloned(),
         );
     }
-    Some(run.without_folder(&printable(&files.first()?.display().to_string())))
+    Some(printable(&places.shown(files.first()?).display().to_string()))
 }
 
 /// The files outside its own folders that an installed program has open for writing.
@@ -141,8 +141,8 @@ pub fn note_files_outside(run: &Run, relies_on_disks: bool) -> Result<()> {
             disk.layer_before_load = Written::by(node.name(), image);
         } else if relies_on_disks {
             disk.layer_before_load = Written::over_machine();
-            disk.passed_before_load =
-                disk.part_of_layer()?.map_or(0, |it| it.passed_changes().len());
+            disk.unreached_before_load =
+                disk.part_of_layer()?.map_or(0, |it| it.unreached_changes().len());
         }
     }
     Ok(())
@@ -150,7 +150,7 @@ pub fn note_files_outside(run: &Run, relies_on_disks: bool) -> Result<()> {
 
 /// Casts doubt on the run if this node, whose disk a fault hits, keeps data elsewhere.
 pub fn rely_on_disk(run: &Run, node: &Node, reach: Reach) {
-    if let Some(file) = file_outside(run, node, reach) {
+    if let Some(file) = file_outside(node, reach) {
         let name = node.name();
         run.doubt(match node.role.image {
             Some(_) => format!(

@@ -97,6 +97,18 @@ impl Device {
         Ok(())
     }
 
+    /// Calls `replace`, which puts new folders with the same files at and below a path of the machine.
+    pub fn replace_folders(
+        &mut self,
+        path: &Path,
+        replace: impl FnOnce() -> io::Result<()>,
+    ) -> io::Result<()> {
+        self.end_all_syncs()?;
+        let earlier = self.durable.folder_ids(path);
+        replace()?;
+        self.durable.replace_folders(path, &earlier)
+    }
+
     /// Takes a call that has set the length of a file, which may be anywhere.
     pub fn note_cut(&mut self, cut: &Cut) -> io::Result<()> {
         // A file that has no identity has no copy either.

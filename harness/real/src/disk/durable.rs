@@ -66,9 +66,10 @@ impl Durable {
     }
 
     /// Whether a file that a server has opened is in its part of the layer.
-    pub fn is_in_layer(&self, path: &Path) -> bool {
-        let identify = |layer: &Layer| layer.identify(path, &fs::metadata(path).ok()?);
-        self.layer.as_ref().and_then(identify).is_some()
+    pub fn is_in_layer(&mut self, path: &Path) -> io::Result<bool> {
+        let Some(layer) = &mut self.layer else { return Ok(false) };
+        layer.refresh()?;
+        Ok(fs::metadata(path).is_ok_and(|about| layer.identify(path, &about).is_some()))
     }
 
     /// The identity of a file that a server has opened.
@@ -81,6 +82,7 @@ impl Durable {
 
     /// Lists some of the folders. In the layer, a device stands for a removed file.
     pub(super) fn tree(&mut self, roots: &[PathBuf]) -> io::Result<Tree> {
+        self.layer.as_mut().map(Layer::refresh).transpose()?;
         let layer = self.layer.as_ref().map(|layer| (layer, layer.root()));
         self.lister.tree(roots, |folder, name, entry| match &layer {
             Some((layer, root)) if folder.starts_with(root) => {

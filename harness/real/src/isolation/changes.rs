@@ -37,13 +37,15 @@ pub fn has_replaced_folder(changes: &Path, machine: &Path) -> bool {
     })
 }
 
-/// An overlay in a user namespace refuses to rename a folder of the machine, with `EXDEV`. This puts a
-/// folder of the layer in its place, with the same contents. `changed` is its place among the changes.
-pub fn make_movable(folder: &Path, changed: &Path) -> io::Result<()> {
+/// Whether this is a folder of the machine, which an overlay in a user namespace refuses to rename, with
+/// `EXDEV`. `changed` is its place among the changes.
+pub fn is_immovable(folder: &Path, changed: &Path) -> bool {
     let is_folder = folder.symlink_metadata().is_ok_and(|it| it.is_dir());
-    if !is_folder || (changed.exists() && !has_mark(changed, MERGED)) {
-        return Ok(());
-    }
+    is_folder && (!changed.exists() || has_mark(changed, MERGED))
+}
+
+/// Puts a folder of the layer in the place of such a folder, with the same contents.
+pub fn make_movable(folder: &Path) -> io::Result<()> {
     let draft = folder.with_file_name(DRAFT);
     // Only such a folder gives this error. A mount point, for one, must stay as it is.
     match fs::rename(folder, &draft) {

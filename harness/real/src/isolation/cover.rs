@@ -44,7 +44,9 @@ pub fn cover_machine(
     let mut points = mount_points()?;
     // Only the mounts that the namespace has inherited keep a folder from having an overlay.
     points.retain(|point| !point.starts_with(&own));
-    prepare_layer(folder)?;
+    let is_below_overlay =
+        !is_hidden(request, &own) || request.needed.iter().any(|it| own.starts_with(it));
+    prepare_layer(folder, !is_below_overlay)?;
     if let Some(earlier) = earlier_changes {
         copy_contents(earlier, &folder.join(CHANGES))?;
     }
@@ -71,12 +73,12 @@ pub fn cover_machine(
 }
 
 /// Puts the layer into memory. Before Linux 6.6 that has no extended attributes, without which a
-/// removed folder cannot be created again. Then the disk is better, unless it is an overlay itself.
-fn prepare_layer(folder: &Path) -> io::Result<()> {
+/// removed folder cannot be created again. Then the disk is better, if an overlay can have its changes there.
+fn prepare_layer(folder: &Path, may_use_disk: bool) -> io::Result<()> {
     let is_on_overlay = statfs(folder)?.filesystem_type() == OVERLAYFS_SUPER_MAGIC;
     let has_attributes = || setxattr(folder, "user.aftermath", &[], XattrFlags::empty()).is_ok();
     mount_memory(folder)?;
-    if !is_on_overlay && !has_attributes() {
+    if may_use_disk && !is_on_overlay && !has_attributes() {
         umount(folder)?;
         if !has_attributes() {
             mount_memory(folder)?;
@@ -261,7 +263,9 @@ impl Overlay<'_> {
 /// A folder that cannot be covered looks empty. That is an error only if the run needs it.
 fn check_unneeded(request: &CoverRequest, place: &Path, error: &io::Error) -> io::Result<()> {
     let is_passed = request.passed.iter().any(|passed| place.starts_with(passed));
-    let mut needed = request.needed.iter().map(PathBuf::as_path).chain([Path::new("/usr/bin")]);
+    let home = std::env::home_dir();
+    let mut needed =
+        request.needed.iter().chain(&home).map(PathBuf::as_path).chain([Path::new("/usr/bin")]);
     if is_passed || !needed.any(|path| path.starts_with(place)) {
         return Ok(());
     }

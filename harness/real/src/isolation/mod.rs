@@ -26,7 +26,7 @@ mod cover;
 mod places;
 mod survey;
 
-pub use changes::{copy_up, has_replaced_folder, make_movable};
+pub use changes::{copy_up, has_replaced_folder, is_immovable, make_movable};
 pub use copies::{copy_entry, set_attributes};
 pub use cover::cover_machine;
 pub use places::{Place, Places, changed, path_of, resolve};

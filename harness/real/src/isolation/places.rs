@@ -27,6 +27,7 @@ pub struct Places {
     pub here: PathBuf,
     /// A second path that it has for the hosts.
     pub alias: PathBuf,
+    pub home: Option<PathBuf>,
 }
 
 /// Where a path leads.
@@ -77,7 +78,11 @@ impl Places {
 
     /// A path of the machine as a result names it.
     pub fn shown(&self, path: &Path) -> PathBuf {
-        path.strip_prefix(&self.here).map_or(path.into(), |rest| Path::new("$HERE").join(rest))
+        let folders = [("$HERE", Some(&self.here)), ("$HOME", self.home.as_ref())];
+        let below = |(name, folder): (&str, Option<&PathBuf>)| {
+            Some(Path::new(name).join(path.strip_prefix(folder?).ok()?))
+        };
+        folders.into_iter().find_map(below).unwrap_or_else(|| path.into())
     }
 }
 

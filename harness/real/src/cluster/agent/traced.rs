@@ -1,10 +1,9 @@
 //! The tracer inside a node. It is a thread of the agent, which no signal of a fault reaches.
 
 use crate::cluster::host::protocol::{self, Config, Reply, Trace};
-use crate::cluster::host::syncs::{Syncs, folders, prepare_rename};
+use crate::cluster::host::syncs::{Syncs, folders};
 use crate::cluster::sandbox::layout;
 use crate::cluster::threads::Lock;
-use crate::isolation::Places;
 use aftermath_interpose::trace::{Begun, Cut, Edit, Observer, SyncCall, Tracer};
 use std::io;
 use std::path::Path;
@@ -20,8 +19,6 @@ pub struct Traced {
 }
 
 struct Watcher {
-    /// Set if the node sees the cover of the machine.
-    places: Option<Places>,
     state: Arc<Lock<Syncs>>,
     exits: Sender<(u32, ExitStatus)>,
 }
@@ -31,9 +28,7 @@ impl Traced {
         let syncs = Syncs::open(&config.name, folders(config)?, trace, layout::inside)?;
         let state = Arc::new(Lock::new(syncs));
         let (exits, exited) = channel();
-        let places =
-            trace.watch.edits.then(|| Places::read(layout::inside(layout::COVER).as_ref()));
-        let watcher = Watcher { places: places.transpose()?, state: Arc::clone(&state), exits };
+        let watcher = Watcher { state: Arc::clone(&state), exits };
         let tracer = Tracer::start(trace.watch, trace.clock, watcher)?;
         Ok(Traced { tracer, state, exits: Lock::new(exited) })
     }
@@ -74,11 +69,7 @@ impl Observer for Watcher {
     }
 
     fn note_edit(&mut self, edit: &Edit) -> io::Result<()> {
-        let root = Path::new("/");
-        if let Some(places) = &self.places {
-            prepare_rename(places, layout::inside(layout::COVER).as_ref(), root, edit)?;
-        }
-        self.state.lock().disk.note_edit(edit, root)
+        self.state.lock().disk.note_edit(edit, Path::new("/"))
     }
 
     fn exited(&mut self, id: u32, status: ExitStatus) {

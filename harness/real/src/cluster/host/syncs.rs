@@ -3,11 +3,10 @@
 use super::protocol::{Config, Trace};
 use crate::cluster::sandbox::layout;
 use crate::disk::{Device, Durable, Layer, Model};
-use crate::isolation::{self, Place, Places};
 use crate::tracer::{is_within, resolve};
 use aftermath_core::image::VolumeSource;
 use aftermath_core::seed::{Draw, Seed};
-use aftermath_interpose::trace::{Begun, Edit, SyncCall};
+use aftermath_interpose::trace::{Begun, SyncCall};
 use std::io;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -34,17 +33,6 @@ pub fn open_disk(host: &str, locate: fn(&str) -> String) -> io::Result<Durable> 
     Ok(Durable::open(roots, locate(&layout::durable(host)).into())?.with_layer(layer))
 }
 
-/// Lets a rename of a host succeed although it moves a folder of the machine. The tracer finds the
-/// cover at `cover`, and the host's file system under `root`.
-pub fn prepare_rename(places: &Places, cover: &Path, root: &Path, edit: &Edit) -> io::Result<()> {
-    if let Edit::Move { from, .. } = edit
-        && let Place::Covered { path, reachable } = places.find(root, from, false)
-    {
-        isolation::make_movable(&reachable, &isolation::changed(cover, &path))?;
-    }
-    Ok(())
-}
-
 impl Syncs {
     /// `locate` is as for [`open_disk`].
     pub fn open(
@@ -62,7 +50,7 @@ impl Syncs {
         if !self.trace.watch.syncs {
             return Ok(Begun::default());
         }
-        if !is_within(sync, &self.folders) && !self.is_in_layer(sync, root) {
+        if !is_within(sync, &self.folders) && !self.is_in_layer(sync, root)? {
             self.note_if_in_memory(sync, root)?;
             return Ok(Begun::default());
         }
@@ -83,11 +71,11 @@ impl Syncs {
         Ok(begun)
     }
 
-    fn is_in_layer(&self, sync: &SyncCall, root: &Path) -> bool {
+    fn is_in_layer(&mut self, sync: &SyncCall, root: &Path) -> io::Result<bool> {
         let (SyncCall::File { path, .. } | SyncCall::AsyncWrite(path) | SyncCall::FileSystem(path)) =
             sync
         else {
-            return false;
+            return Ok(false);
         };
         self.disk.durable.is_in_layer(&openable(path, root))
     }

@@ -40,8 +40,8 @@ pub struct Disk {
     layer: PathBuf,
     /// What it had written outside its own folders when the load began.
     pub layer_before_load: Written,
-    /// The number of its changes to files in `pass_through` at that time.
-    pub passed_before_load: usize,
+    /// The number of its changes until then that no fault can undo.
+    pub unreached_before_load: usize,
     /// Whether it can lose power, so that durable copies are kept.
     pub has_copies: bool,
     /// The number of faults that keep it full.
@@ -65,7 +65,7 @@ impl Disk {
             memory,
             layer,
             layer_before_load,
-            passed_before_load: 0,
+            unreached_before_load: 0,
             has_copies,
             fillings: 0,
         })

@@ -3,6 +3,7 @@
 
 use crate::cluster::sandbox::layout;
 use crate::isolation;
+use aftermath_core::dependencies::is_bytecode;
 use aftermath_core::image::{Unpacked, VolumeSource};
 use std::collections::BTreeMap;
 use std::fs;
@@ -21,19 +22,28 @@ struct Rule {
     scratch_folders: &'static [&'static str],
     /// Whether empty files, links and the marks of removed files count.
     counts_names: bool,
+    /// Whether a name such as `.cache` shows that a file is no data. Byte code never is.
+    trusts_names: bool,
 }
 
 /// Programs touch empty files in their image to show that they are alive.
 const IN_IMAGE: Rule = Rule {
     scratch_folders: &["/etc", "/run", "/var/cache", "/var/log", "/var/run"],
     counts_names: false,
+    trusts_names: true,
 };
 
-const IN_MOUNT: Rule =
-    Rule { scratch_folders: &["/run", "/var/cache", "/var/log", "/var/run"], counts_names: true };
+const IN_MOUNT: Rule = Rule {
+    scratch_folders: &["/run", "/var/cache", "/var/log", "/var/run"],
+    counts_names: true,
+    trusts_names: true,
+};
 
 /// A task may leave its result anywhere.
-const ALL: Rule = Rule { scratch_folders: &[], counts_names: true };
+const ALL: Rule = Rule { scratch_folders: &[], counts_names: true, trusts_names: true };
+
+/// A program or its data can be anywhere on the machine.
+const ON_MACHINE: Rule = Rule { scratch_folders: &[], counts_names: true, trusts_names: false };
 
 /// The size and the real date of each file that may be data, by its path in the image.
 #[derive(Default)]
@@ -57,7 +67,7 @@ impl Written {
     pub fn over_machine() -> Written {
         let mut written = Written::default();
         let changes = isolation::changed(layout::outside(layout::COVER).as_ref(), Path::new("/"));
-        written.add(&changes, Path::new("/"), &IN_MOUNT);
+        written.add(&changes, Path::new("/"), &ON_MACHINE);
         written
     }
 
@@ -112,6 +122,9 @@ impl Written {
 
 impl Rule {
     fn is_scratch(&self, path: &Path) -> bool {
+        if !self.trusts_names {
+            return is_bytecode(path);
+        }
         self.scratch_folders.iter().any(|folder| path.starts_with(folder))
             || path.to_string_lossy().starts_with(JAVA_COUNTERS)
             || path.iter().any(|part| SCRATCH_NAMES.iter().any(|name| part == *name))

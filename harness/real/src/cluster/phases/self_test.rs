@@ -52,7 +52,7 @@ pub fn self_test(run: &Run) -> Result<()> {
     write_values(run, client)?;
     // The files of a node can be listed only while it runs.
     let outside =
-        run.nodes.iter().find_map(|node| validity::file_outside(run, node, validity::Reach::Layer));
+        run.nodes.iter().find_map(|node| validity::file_outside(node, validity::Reach::Layer));
     check_downtime_shows(run)?;
     if !DataType::of(model).shows_total_loss {
         let text = "lost disks and dropped syncs were not tried, because this workload has no read \

@@ -66,7 +66,11 @@ pub fn apply(spec: &ClusterSpec, has_claims: bool) -> io::Result<()> {
     let request = requested()?;
     let devices = isolation::cover_machine(cover, &request, saved.exists().then_some(&saved))?;
     let alias = layout::inside(layout::HERE).into();
-    Places { devices, passed: request.passed, here: spec.folder.clone(), alias }.write(cover)?;
+    let home =
+        environment::inherited(spec).get("HOME").and_then(|home| fs::canonicalize(home).ok());
+    let home = home.filter(|home| home.parent().is_some());
+    Places { home, devices, passed: request.passed, here: spec.folder.clone(), alias }
+        .write(cover)?;
     if has_claims {
         let tasks = spec.nodes().filter(|(_, role)| role.is_once).map(|(node, _)| node);
         Layer::start_claims(cover, &Vec::from_iter(tasks))?;

@@ -11,13 +11,13 @@ use super::machine_sockets::TriedSockets;
 use super::orders::{Order, watches_points};
 use super::points::Watch;
 use super::usage;
-use crate::cluster::host::syncs::{Syncs, open_disk, prepare_rename};
+use crate::cluster::host::syncs::{Syncs, open_disk};
 use crate::cluster::host::topology::Topology;
 use crate::cluster::sandbox::exchange::{self, Response};
 use crate::cluster::sandbox::stop::{self, ListedProcess};
 use crate::cluster::sandbox::{layout, machine_cover, snapshot, start};
 use crate::disk::{Device, Layer};
-use crate::isolation::Places;
+use crate::isolation::{self, Place, Places};
 use aftermath_core::cluster::ClusterSpec;
 use aftermath_core::dependencies::MachineChange;
 use aftermath_core::faults::LinkEffect;
@@ -181,6 +181,26 @@ struct Disk {
 }
 
 impl Disk {
+    /// Prepares a call that is about to change a file by its name. The host's files are under `root`.
+    fn take_edit(
+        &mut self,
+        edit: &Edit,
+        root: &Path,
+        places: &Places,
+        has_claims: bool,
+    ) -> io::Result<()> {
+        if let Edit::Move { from, .. } = edit
+            && let Place::Covered { path, reachable } = places.find(root, from, false)
+            && isolation::is_immovable(
+                &reachable,
+                &isolation::changed(layout::COVER.as_ref(), &path),
+            )
+        {
+            self.device()?.replace_folders(&path, || isolation::make_movable(&reachable))?;
+        }
+        if has_claims { self.device()?.note_edit(edit, root) } else { Ok(()) }
+    }
+
     fn device(&mut self) -> io::Result<&mut Device> {
         if let Some(syncs) = &mut self.syncs {
             return Ok(&mut syncs.disk);
@@ -399,11 +419,7 @@ impl Supervisor for Faults {
         if disk.has_image {
             return;
         }
-        let mut noted = prepare_rename(&self.places, layout::COVER.as_ref(), root, edit);
-        if self.has_claims {
-            noted = noted.and_then(|()| disk.device()?.note_edit(edit, root));
-        }
-        if let Err(error) = noted {
+        if let Err(error) = disk.take_edit(edit, root, &self.places, self.has_claims) {
             let why =
                 format!("aftermath could not follow a change of a file by {}: {error}", disk.host);
             self.findings.borrow_mut().failed_edit.get_or_insert(why);

@@ -2,13 +2,25 @@
 //! the machine or another host has put there.
 
 use crate::disk::durable::Durable;
-use crate::disk::names::{Id, Kind, unless_gone};
+use crate::disk::names::{Id, Kind, Names, unless_gone};
 use crate::disk::pages::{PAGE, differences};
 use crate::isolation::changed;
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::io;
 use std::path::{Path, PathBuf};
+use walkdir::WalkDir;
+
+/// How much of a path becomes durable.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Adopted {
+    /// Only its name, because all data that is written there is this node's.
+    Name,
+    NameAndData,
+}
+
+/// Paths of the machine. Their order puts a folder before its contents.
+pub type Adoption = BTreeMap<PathBuf, Adopted>;
 
 impl Durable {
     fn changed(&self, path: &Path) -> PathBuf {
@@ -22,16 +34,16 @@ impl Durable {
     }
 
     /// Whether there is anything at one of these paths, now or in the store.
-    pub(in crate::disk) fn knows_any(&self, paths: &BTreeSet<PathBuf>) -> bool {
+    pub(in crate::disk) fn knows_any(&self, paths: &Adoption) -> bool {
         let exists = |path: &PathBuf| self.changed(path).symlink_metadata().is_ok();
         self.names.is_some()
-            && paths.iter().any(|path| exists(path) || self.durable_id(path).is_some())
+            && paths.keys().any(|path| exists(path) || self.durable_id(path).is_some())
     }
 
-    /// Makes the names and the data at these paths of the machine durable.
-    pub(in crate::disk) fn adopt(&mut self, paths: &BTreeSet<PathBuf>) -> io::Result<()> {
+    /// Makes these paths durable as they are now.
+    pub(in crate::disk) fn adopt(&mut self, paths: &Adoption) -> io::Result<()> {
         let Some(mut names) = self.names.clone() else { return Ok(()) };
-        for path in paths {
+        for (path, adopted) in paths {
             let (Some(parent), Some(name)) = (path.parent(), path.file_name()) else { continue };
             let Some(folder) = unless_gone(fs::metadata(self.changed(parent)))? else { continue };
             let (folder, stored) = (Id::of(&folder)?, self.changed(path));
@@ -42,6 +54,7 @@ impl Durable {
                 continue;
             };
             match entry.kind {
+                Kind::File if *adopted == Adopted::Name => {}
                 Kind::File => _ = unless_gone(self.overwrite(&stored))?,
                 Kind::Folder => _ = names.entry(entry.id).or_default(),
                 Kind::Link(_) | Kind::Other => {}
@@ -49,6 +62,34 @@ impl Durable {
             names.entry(folder).or_default().insert(name.into(), entry);
         }
         self.record(names)
+    }
+
+    /// The identities of the folders at and below a path of the machine, as far as the layer has them.
+    pub(in crate::disk) fn folder_ids(&self, path: &Path) -> BTreeMap<PathBuf, Id> {
+        let entries = WalkDir::new(self.changed(path)).into_iter().flatten();
+        let folders = entries.filter(|entry| entry.file_type().is_dir());
+        folders
+            .filter_map(|it| Some((it.path().into(), Id::of(&fs::metadata(it.path()).ok()?).ok()?)))
+            .collect()
+    }
+
+    /// Lets each folder that has taken the place of one of the `earlier` ones stand for it.
+    pub(in crate::disk) fn replace_folders(
+        &mut self,
+        path: &Path,
+        earlier: &BTreeMap<PathBuf, Id>,
+    ) -> io::Result<()> {
+        let Some(names) = self.names.clone() else { return Ok(()) };
+        let now = self.folder_ids(path).into_iter();
+        let successors =
+            BTreeMap::from_iter(now.filter_map(|(path, id)| Some((*earlier.get(&path)?, id))));
+        let successor = |id: Id| successors.get(&id).copied().unwrap_or(id);
+        let mut replaced = Names::new();
+        for (id, mut entries) in names {
+            entries.values_mut().for_each(|entry| entry.id = successor(entry.id));
+            replaced.insert(successor(id), entries);
+        }
+        self.record(replaced)
     }
 
     /// Whether a path of the machine has a file that is not wholly durable.
@@ -73,25 +114,25 @@ impl Durable {
     /// file whose changes may be this node's or another's, if there is one.
     pub(in crate::disk) fn spare_others(&mut self) -> io::Result<Option<PathBuf>> {
         let Some(layer) = &mut self.layer else { return Ok(None) };
-        layer.claims.refresh()?;
+        layer.refresh()?;
         let layer = self.layer.as_ref().expect("it was there just now");
-        let (mut adopted, mut only_renamed) = (BTreeSet::new(), Vec::new());
+        let (mut adopted, mut only_renamed) = (Adoption::new(), Vec::new());
         let mut unclear = None;
         for path in layer.claims.own.iter().filter(|it| layer.claims.editors.contains_key(*it)) {
             if layer.has_other_writers(path) && layer.is_writer(path) {
                 if unclear.is_none() && self.has_unsynced_file(path)? {
                     unclear = Some(layer.places.shown(path));
                 }
-                adopted.insert(path.clone());
-            } else if !layer.owns(path) {
-                adopted.insert(path.clone());
+                adopted.insert(path.clone(), Adopted::NameAndData);
+            } else if !layer.claims.is_last(path) {
+                adopted.extend(path.ancestors().map(|it| (it.into(), layer.adopted_of(it))));
             } else if layer.has_other_writers(path) {
                 only_renamed.push(self.changed(path));
             }
         }
         // Losing the rest, such as the journal of a shared database, could leave an impossible state.
         if unclear.is_some() {
-            adopted.clone_from(&layer.claims.own);
+            adopted.extend(layer.claims.own.iter().map(|it| (it.clone(), Adopted::NameAndData)));
         }
         for file in only_renamed.iter().filter(|file| file.is_file()) {
             self.overwrite(file)?;

@@ -14,12 +14,14 @@ pub enum Claim {
     Writes,
     /// The same for a file that does not exist, so that its earlier writers no longer count.
     Creates,
-    /// It adds or removes the name.
+    /// It removes the name, or adds another for the same file.
     Names,
+    /// It adds the name, whose earlier writers therefore no longer count.
+    NamesAnew,
     /// It gives the name to the file that has this one.
     MovesFrom(OsString),
-    /// It changes a file that is passed through, and so is not in the layer.
-    Passes,
+    /// It changes a file that no fault can restore, such as one that is passed through.
+    Unreached,
 }
 
 #[derive(Serialize, Deserialize)]
@@ -47,10 +49,10 @@ pub struct Claims {
     /// The start of a line that another tracer is still writing.
     unread: Vec<u8>,
     pub editors: BTreeMap<PathBuf, Editors>,
-    /// The paths that this host has ever claimed, and the folders above them.
+    /// The paths that this host has ever claimed or written, and the folders above them.
     pub own: BTreeSet<PathBuf>,
-    /// The path of each of its [`Claim::Passes`], in their order.
-    pub passed: Vec<PathBuf>,
+    /// The path of each of its [`Claim::Unreached`], in their order.
+    pub unreached: Vec<PathBuf>,
 }
 
 impl Claims {
@@ -62,7 +64,7 @@ impl Claims {
             unread: Vec::new(),
             editors: BTreeMap::new(),
             own: BTreeSet::new(),
-            passed: Vec::new(),
+            unreached: Vec::new(),
         };
         claims.refresh().map(|()| claims)
     }
@@ -89,13 +91,15 @@ impl Claims {
         let earlier =
             |path: &Path| self.editors.get(path).map(|it| it.writers.clone()).unwrap_or_default();
         let writers = match claim {
-            Claim::Passes => return self.passed.extend(is_own.then_some(path)),
+            Claim::Unreached => return self.unreached.extend(is_own.then_some(path)),
             Claim::Writes => earlier(&path).into_iter().chain([host.clone()]).collect(),
             Claim::Creates => BTreeSet::from([host.clone()]),
+            Claim::NamesAnew => BTreeSet::new(),
             Claim::Names => earlier(&path),
             Claim::MovesFrom(from) => earlier(from.as_ref()),
         };
-        if is_own {
+        // Another host may rename a file that this one has open.
+        if is_own || writers.contains(&self.host) {
             self.own.extend(path.ancestors().map(PathBuf::from));
         }
         self.editors.insert(path, Editors { last: host, writers });

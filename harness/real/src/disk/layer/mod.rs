@@ -7,7 +7,7 @@
 //! | a path of the node | at its power loss |
 //! |---|---|
 //! | nobody else has changed it since | it loses what is unsynced, as in `$DIR` |
-//! | another host has renamed or removed it since | it stays |
+//! | another host has renamed, linked or removed it since | its name stays |
 //! | the node has only renamed a file that another host writes | the data stays |
 //! | another host writes it too | the whole part stays; if the file has changed, the run is in doubt |
 //!
@@ -26,6 +26,7 @@ mod restore;
 
 use super::names::{Id, unless_gone};
 use crate::isolation::{self, CHANGES, Place, Places, changed};
+use adoption::{Adopted, Adoption};
 use aftermath_core::dependencies::is_bytecode;
 use aftermath_interpose::trace::Edit;
 use claims::{Claim, Claims};
@@ -52,8 +53,12 @@ pub struct Layer {
 }
 
 impl Layer {
-    /// Lets the hosts of a run claim paths from now on.
+    /// Lets the hosts of a run claim paths from now on. Before Linux 5.18 a file in memory has no date of
+    /// birth, and so no identity. The run then keeps no claims, and a change casts doubt on it.
     pub fn start_claims(cover: &Path, tasks: &[String]) -> io::Result<()> {
+        if Id::of(&fs::metadata(cover)?).is_err() {
+            return Ok(());
+        }
         fs::write(cover.join(TASKS), tasks.join(" "))?;
         fs::write(cover.join(LOG), "")
     }
@@ -87,9 +92,10 @@ impl Layer {
         self.places.shown(&Path::new("/").join(relative))
     }
 
-    /// Whether this host was the last to change a path of the machine.
+    /// Whether a path of the machine has what this host has put there.
     pub fn owns(&self, path: &Path) -> bool {
         self.claims.is_last(path)
+            || (self.is_only_writer(path) && changed(&self.cover, path).is_file())
     }
 
     /// Whether it has ever changed a path of the machine.
@@ -97,9 +103,14 @@ impl Layer {
         self.claims.own.contains(path)
     }
 
-    /// The file of each change that this host has made to the machine itself, in their order.
-    pub fn passed_changes(&self) -> &[PathBuf] {
-        &self.claims.passed
+    /// The file of each change of this host that no fault can undo, in their order.
+    pub fn unreached_changes(&self) -> &[PathBuf] {
+        &self.claims.unreached
+    }
+
+    /// Learns what other hosts have claimed meanwhile.
+    pub(super) fn refresh(&mut self) -> io::Result<()> {
+        self.claims.refresh()
     }
 
     /// The identity that the store knows a file by, if it is in this part. `path` leads to it through
@@ -118,9 +129,9 @@ impl Layer {
     }
 
     /// Takes a call of a host whose files are under `root`. Returns the paths that it takes over from
-    /// the machine or from another host, with each folder before its contents.
-    pub(super) fn claim(&mut self, edit: &Edit, root: &Path) -> io::Result<BTreeSet<PathBuf>> {
-        let mut taken = BTreeSet::new();
+    /// the machine or from another host.
+    pub(super) fn claim(&mut self, edit: &Edit, root: &Path) -> io::Result<Adoption> {
+        let mut taken = Adoption::new();
         match edit {
             Edit::Contents { path, .. } => {
                 if let Some((path, reachable)) = self.find(root, path, true)? {
@@ -133,7 +144,9 @@ impl Layer {
                 if let Some((path, reachable)) = self.find(root, path, false)?
                     && !(matches!(edit, Edit::NewFolder(_)) && reachable.exists())
                 {
-                    self.take(&path, &reachable, Claim::Names, &mut taken)?;
+                    let exists = reachable.symlink_metadata().is_ok();
+                    let claim = if exists { Claim::Names } else { Claim::NamesAnew };
+                    self.take(&path, &reachable, claim, &mut taken)?;
                 }
             }
             Edit::Move { from, to } => {
@@ -163,7 +176,7 @@ impl Layer {
                 self.claims.refresh().map(|()| Some((path, reachable)))
             }
             Place::Passed(path) if !path.is_dir() => {
-                self.claims.add(&path, Claim::Passes).map(|()| None)
+                self.claims.add(&path, Claim::Unreached).map(|()| None)
             }
             Place::Passed(_) | Place::Other => Ok(None),
         }
@@ -174,7 +187,7 @@ impl Layer {
         &mut self,
         one: &(PathBuf, PathBuf),
         other: &(PathBuf, PathBuf),
-        taken: &mut BTreeSet<PathBuf>,
+        taken: &mut Adoption,
     ) -> io::Result<()> {
         let contents = |folder: &Path| {
             let entries =
@@ -205,22 +218,37 @@ impl Layer {
         path: &Path,
         reachable: &Path,
         claim: Claim,
-        taken: &mut BTreeSet<PathBuf>,
+        taken: &mut Adoption,
     ) -> io::Result<()> {
         if !self.claims.is_last(path) {
             // The store must know a file of the machine by the identity that it has after a change.
             let existing = reachable.ancestors().find(|it| it.symlink_metadata().is_ok());
             if existing.is_none_or(|existing| isolation::copy_up(existing).is_err()) {
-                // The call fails for the same reason, such as a read-only folder.
+                // The call fails for the same reason, such as a read-only folder. But a file of another
+                // user can be renamed over or removed, although it cannot be copied.
+                let is_of_name = !matches!(claim, Claim::Writes | Claim::Creates);
+                if is_of_name && reachable.parent().is_some_and(|it| isolation::copy_up(it).is_ok())
+                {
+                    return self.claims.add(path, Claim::Unreached);
+                }
                 return Ok(());
             }
             let folders = path.ancestors().skip(1).filter(|it| !self.claims.own.contains(*it));
-            taken.extend(folders.chain([path]).map(PathBuf::from));
+            taken.extend(folders.chain([path]).map(|it| (it.into(), self.adopted_of(it))));
         }
         self.claims.add(path, claim)
     }
 
-    /// The hosts that may still write a file, apart from this one.
+    /// How much becomes durable of a path that another host has changed last.
+    fn adopted_of(&self, path: &Path) -> Adopted {
+        if self.is_only_writer(path) { Adopted::Name } else { Adopted::NameAndData }
+    }
+
+    fn is_only_writer(&self, path: &Path) -> bool {
+        self.is_writer(path) && !self.has_other_writers(path)
+    }
+
+    /// Whether another host may still write a file.
     fn has_other_writers(&self, path: &Path) -> bool {
         let mut writers = self.claims.editors.get(path).into_iter().flat_map(|it| &it.writers);
         writers.any(|host| *host != self.claims.host && !self.tasks.contains(host))
