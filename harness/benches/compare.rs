@@ -86,12 +86,15 @@ struct Measured {
     memory_mb: f64,
 }
 
-/// Runs a command under GNU time, and returns what it printed.
-fn run(folder: &Path, command: &[&str]) -> (Measured, String) {
+/// Runs a command under GNU time, checks its exit code, and returns what it printed.
+fn run(folder: &Path, command: &[&str], code: i32) -> (Measured, String) {
     let mut time = Command::new("time");
-    time.args(["--format=%U %S %M", "--output=time.txt"]).args(command).current_dir(folder);
+    time.args(["--quiet", "--format=%U %S %M", "--output=time.txt"])
+        .args(command)
+        .current_dir(folder);
     let output = time.output().expect("GNU time is installed");
-    assert!(output.status.success(), "{command:?}: {}", String::from_utf8_lossy(&output.stderr));
+    let stderr = String::from_utf8_lossy(&output.stderr);
+    assert_eq!(output.status.code(), Some(code), "{command:?}: {stderr}");
     let figures = std::fs::read_to_string(folder.join("time.txt")).expect("time wrote its file");
     let figures: Vec<f64> = figures.split_whitespace().flat_map(str::parse).collect();
     let measured = Measured { cpu_s: figures[0] + figures[1], memory_mb: figures[2] * 1.024e-3 };
@@ -105,12 +108,13 @@ fn counts(json: &str, pointer: &str) -> [u64; 5] {
 
 /// The fastest turns of aftermath and of DuckDB.
 fn measure(program: &str, folder: &Path, kind: &Kind, rows: u64) -> [Measured; 2] {
-    run(folder, &["duckdb", "-c", &kind.generate(rows)]);
+    run(folder, &["duckdb", "-c", &kind.generate(rows)], 0);
     let [expected, observed] = kind.files();
     let mut best = [Measured { cpu_s: f64::MAX, memory_mb: 0.0 }; 2];
     for _ in 0..(3_000_000 / rows).clamp(1, 5) {
-        let ours = run(folder, &[program, "compare", &expected, &observed, "--format=json"]);
-        let theirs = run(folder, &["duckdb", "-json", "-c", &kind.query()]);
+        // The files differ, so the comparison fails.
+        let ours = run(folder, &[program, "compare", &expected, &observed, "--format=json"], 1);
+        let theirs = run(folder, &["duckdb", "-json", "-c", &kind.query()], 0);
         assert_eq!(
             counts(&ours.1, "/counts"),
             counts(&theirs.1, "/0"),

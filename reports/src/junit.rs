@@ -8,6 +8,7 @@ mod swept;
 use aftermath_record::files::RenderError;
 use aftermath_record::quantity::Quantity;
 use aftermath_record::record::{CaseResult, Check, Status};
+use aftermath_record::success::Standing;
 use aftermath_record::summary::{Report, Row};
 use aftermath_record::words::{self, failed_check, plural, seed_name};
 use aftermath_terminal::caveats;
@@ -21,7 +22,8 @@ use quick_junit::{NonSuccessKind, Property, TestCase, TestCaseStatus, TestSuite}
 
 /// All verdicts. A case that was judged as broken has failed, and so has one whose runs are
 /// incomplete and broken; a run in which two worlds differ is an error; where no run was held, or
-/// runs are missing, the test was skipped.
+/// runs are missing, the test was skipped. Viewers take skipped tests for a success, so a result that
+/// [does not pass](Report::decide) always has a failed test.
 ///
 /// # Errors
 ///
@@ -81,6 +83,17 @@ pub fn render(report: &Report) -> Result<String, RenderError> {
         }
         xml.add_test_suite(suite);
     }
+    if let Err(why) = report.decide()
+        && xml.failures + xml.errors == 0
+    {
+        let failure = TestCaseStatus::non_success(NonSuccessKind::Failure);
+        let mut test =
+            TestCase::new("the result passes", said(failure, &why.to_string(), "no-pass", ""));
+        test.set_classname("result");
+        let mut suite = TestSuite::new("result");
+        suite.add_test_case(test);
+        xml.add_test_suite(suite);
+    }
     xml.to_string().map_err(|error| RenderError(error.to_string()))
 }
 
@@ -117,6 +130,7 @@ fn status(report: &Report, row: &Row) -> TestCaseStatus {
         let text = format!("This is a bug in aftermath.\nreplay: {replay}\n");
         return said(error, "the two worlds differ", "worlds-differ", &text);
     }
+    let standing = report.standing_of(row);
     match report.verdict_of(row) {
         Status::Broken => {
             let failure = TestCaseStatus::non_success(NonSuccessKind::Failure);
@@ -126,7 +140,7 @@ fn status(report: &Report, row: &Row) -> TestCaseStatus {
             let message = cells::claim(Status::Inconclusive, row);
             said(TestCaseStatus::skipped(), &message, words::INCOMPLETE, "")
         }
-        Status::NotCovered if row.count(Status::Held) == 0 => {
+        Status::NotCovered if standing == Standing::Neutral => {
             let why: Vec<&str> = row.not_covered.iter().map(|why| &**why).collect();
             let message = format!("not covered: {}", why.join("; "));
             said(TestCaseStatus::skipped(), &message, "not-covered", "")
@@ -139,7 +153,13 @@ fn status(report: &Report, row: &Row) -> TestCaseStatus {
             let why = row.checks_open.first().or(row.inconclusive.as_ref()).unwrap_or(&fallback);
             said(TestCaseStatus::skipped(), &format!("inconclusive: {why}"), "inconclusive", &text)
         }
-        Status::Held | Status::NotCovered => TestCaseStatus::success(),
+        Status::Held | Status::NotCovered if standing == Standing::Held => {
+            TestCaseStatus::success()
+        }
+        Status::Held | Status::NotCovered => {
+            let message = "inconclusive: the records do not say what the case expects";
+            said(TestCaseStatus::skipped(), message, "inconclusive", "")
+        }
     }
 }
 
@@ -288,9 +308,18 @@ mod tests {
         let mut partly = sample::record("s", "partly", "a", 1);
         let held = sample::record("s", "partly", "a", 2);
         partly.status = Status::NotCovered;
-        let xml = render(&Report::of(&[idle, uncovered, partly, held], &[])).unwrap();
+        let cases = [&idle, &uncovered, &partly].map(|record| CaseResult {
+            scenario: record.run.scenario.clone(),
+            case: record.run.case.clone(),
+            strategy: record.run.strategy.clone(),
+            status: record.status,
+            checks: Vec::new(),
+            ..sample::three_strategies_cases().remove(0)
+        });
+        let xml = render(&Report::of(&[idle, uncovered, partly, held], &cases)).unwrap();
         let ended: Vec<_> = read(&xml).into_iter().map(|(_, ended)| ended).collect();
-        assert_eq!(ended, ["skipped", "skipped", "success"]);
+        assert_eq!(ended, ["skipped", "skipped", "success", "failure"]);
+        assert!(xml.contains("message=\"a case is inconclusive\""), "{xml}");
         assert!(xml.contains("message=\"not covered: two failures\""), "{xml}");
         assert!(xml.contains("message=\"inconclusive: no fault had an effect\""), "{xml}");
     }
@@ -344,7 +373,8 @@ mod tests {
     }
 
     #[test]
-    fn no_runs_are_a_report_too() {
-        assert!(read(&render(&Report::of(&[], &[])).unwrap()).is_empty());
+    fn a_report_without_runs_fails() {
+        let tests = read(&render(&Report::of(&[], &[])).unwrap());
+        assert_eq!(tests, [("the result passes".to_owned(), "failure")]);
     }
 }

@@ -3,6 +3,7 @@
 //! | task | module |
 //! |---|---|
 //! | all files of a report | [`write`](mod@write) |
+//! | which files of a folder are ours | [`own_files`] |
 //! | the page | [`html`] and `templates/` |
 //! | figures | [`figures`], with scales from `axis` and colours from `style` |
 //! | painting a figure as SVG or PNG | the crate `aftermath-canvas` |
@@ -17,6 +18,7 @@ pub mod figures;
 pub mod html;
 pub mod junit;
 pub mod markdown;
+pub mod own_files;
 pub mod search;
 mod sections;
 mod style;

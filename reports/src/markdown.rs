@@ -10,6 +10,7 @@ mod text;
 use crate::sections::{Kind, sections};
 use aftermath_record::record::{Record, Status};
 use aftermath_record::setting::Setting;
+use aftermath_record::success::NoPass;
 use aftermath_record::summary::{BROKEN_MAX, Report, Row, by_scenario};
 use aftermath_record::words::{self, plural};
 use aftermath_terminal::cells;
@@ -36,6 +37,10 @@ pub fn render(report: &Report) -> String {
     page.add(&format!("## aftermath: {}\n\n", headline(report)));
     if let Some(missing) = cells::missing(report) {
         page.add(&format!("{}\n\n", escaped(&missing)));
+    }
+    // The headline has all other reasons.
+    if let Err(why @ (NoPass::NothingHeld | NoPass::Unfinished)) = report.decide() {
+        page.add(&format!("**This is no pass:** {why}.\n\n"));
     }
     if let Some(sentence) = cells::cross_checked(report) {
         page.add(&format!("{sentence}\n\n"));

@@ -75,7 +75,17 @@ fn held(record: &Record) -> CaseResult {
     let format_version = record.format_version;
     let runs = BTreeMap::new();
     let checks = Vec::new();
-    CaseResult { format_version, scenario, case, strategy, status: Status::Held, runs, checks }
+    CaseResult {
+        format_version,
+        scenario,
+        case,
+        strategy,
+        status: Status::Held,
+        runs,
+        checks,
+        accepts_loss: false,
+        is_expected_uncovered: false,
+    }
 }
 
 #[test]

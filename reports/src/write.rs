@@ -2,12 +2,13 @@
 
 use crate::comparison::{self, Each};
 use crate::figures::{self, Figure};
+use crate::own_files::OwnFiles;
 use crate::search::{self, Search};
 use crate::sweep::{self, SweepCell};
 use crate::{html, junit, markdown, summary_csv, systems_csv};
 use aftermath_record::coverage;
 use aftermath_record::files::{
-    RenderError, WriteError, jsonl, make_folder, versioned_jsonl, write_files, write_with,
+    RenderError, Streamed, WriteError, jsonl, make_folder, versioned_jsonl, write_with,
 };
 use aftermath_record::record::Record;
 use aftermath_record::summary::Report;
@@ -52,6 +53,18 @@ impl MadeFiles<'_> {
         Ok(())
     }
 
+    /// Writes the files into the folder, which is created if it is missing. `first` is written line by
+    /// line. Returns the list of our files there.
+    fn write(&self, first: Option<Streamed>) -> Result<OwnFiles, WriteError> {
+        make_folder(self.folder)?;
+        let streamed = first.as_ref().map(|(name, _)| *name);
+        let names = streamed.into_iter().chain(self.files.iter().map(|(name, _)| name.as_str()));
+        let mut own = OwnFiles::read(self.folder)?;
+        own.claim(&Vec::from_iter(names))?;
+        write_with(self.folder, first, &self.files)?;
+        Ok(own)
+    }
+
     fn add_figure(&mut self, figure: &Figure) -> Result<(), WriteError> {
         for (ending, made) in [("svg", figure.svg().map(String::into_bytes)), ("png", figure.png())]
         {
@@ -94,7 +107,7 @@ fn symlink(_target: &str, _link: &Path) -> io::Result<()> {
 /// # Errors
 ///
 /// When a file cannot be written; it and those after it are then as they were before. When an old
-/// figure cannot be removed.
+/// figure cannot be removed. When a file of the user is in the way; nothing is written then.
 pub fn write_report(
     dir: &Path,
     report: &Report,
@@ -116,12 +129,11 @@ pub fn write_report(
     for figure in figures::figures(report) {
         made.add_figure(&figure)?;
     }
-    make_folder(dir)?;
-    write_with(dir, Some((RECORDS, &mut records)), &made.files)?;
+    let mut own = made.write(Some((RECORDS, &mut records)))?;
     for alias in &made.aliases {
         alias.link(dir);
     }
-    remove_other_figures(dir, &made.files)?;
+    own.remove(|name| is_optional(name) && made.files.iter().all(|(new, _)| new != name))?;
     Ok(dir.join("report.html"))
 }
 
@@ -137,10 +149,43 @@ const COVERAGE: &str = "coverage.csv";
 /// The file of the comparison of systems; only reports of several systems have one.
 const SYSTEMS: &str = "systems.csv";
 
-/// Whether a report may have a file of that name.
-pub fn is_file_of_report(name: &str) -> bool {
-    let files = ["cases.jsonl", TIMELINES, "summary.csv", "report.html", "summary.md", "junit.xml"];
-    name == RECORDS || files.contains(&name) || is_optional(name)
+/// The file of the runs that have confirmed a pick.
+const CONFIRMATION: &str = "confirmation.jsonl";
+
+/// The kinds of result. Each has files of its own, so that several can share a folder.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum ResultKind {
+    /// The records of runs with their report.
+    Report,
+    /// The sweep of a stream job.
+    Sweep,
+    Search,
+    Comparison,
+}
+
+impl ResultKind {
+    /// Whether a result of this kind may have a file of that name.
+    pub fn has_file(self, name: &str) -> bool {
+        let names: &[&str] = match self {
+            ResultKind::Report if is_optional(name) => return true,
+            ResultKind::Report => &[
+                RECORDS,
+                "cases.jsonl",
+                TIMELINES,
+                CONFIRMATION,
+                "summary.csv",
+                "report.html",
+                "summary.md",
+                "junit.xml",
+            ],
+            ResultKind::Sweep => &["sweep.jsonl", "sweep.csv", "sweep.svg", "sweep.png"],
+            ResultKind::Search => &["search.jsonl", "search.csv", "search.svg", "search.png"],
+            ResultKind::Comparison => {
+                &["compare.jsonl", "compare.csv", "compare.html", "compare.md"]
+            }
+        };
+        names.contains(&name)
+    }
 }
 
 /// Whether only some reports have a file of that name.
@@ -148,36 +193,18 @@ fn is_optional(name: &str) -> bool {
     [COVERAGE, SYSTEMS].contains(&name) || figures::is_file_name(name)
 }
 
-/// Removes files that are called like figures or other optional files, and are not of this report.
-fn remove_other_figures(dir: &Path, files: &[(String, Vec<u8>)]) -> Result<(), WriteError> {
-    let fail = |file: &Path, e: io::Error| WriteError {
-        file: file.to_owned(),
-        what: format!("figures of an earlier report cannot be removed: {e}"),
-    };
-    for entry in fs::read_dir(dir).map_err(|e| fail(dir, e))? {
-        let entry = entry.map_err(|e| fail(dir, e))?;
-        let name = entry.file_name();
-        let old = name.to_str().is_some_and(|name| {
-            is_optional(name) && files.iter().all(|(written, _)| written != name)
-        });
-        let path = entry.path();
-        if old && !entry.file_type().map_err(|e| fail(&path, e))?.is_dir() {
-            fs::remove_file(&path).map_err(|e| fail(&path, e))?;
-        }
-    }
-    Ok(())
-}
-
-/// Writes `confirmation.jsonl`, the records of a pick on fresh seeds, into `dir`, which must exist.
+/// Writes `confirmation.jsonl`, the records of a pick on fresh seeds, into `dir`.
 ///
 /// # Errors
 ///
 /// When the file cannot be written.
 pub fn write_confirmation(dir: &Path, records: &[Record]) -> Result<(), WriteError> {
-    write_files(dir, &[("confirmation.jsonl".to_owned(), jsonl(records).into_bytes())])
+    let mut made = MadeFiles::in_folder(dir);
+    made.add(CONFIRMATION, jsonl(records));
+    made.write(None).map(drop)
 }
 
-/// Writes `sweep.jsonl`, `sweep.csv`, `sweep.svg` and `sweep.png` into `dir`, which must be there.
+/// Writes `sweep.jsonl`, `sweep.csv`, `sweep.svg` and `sweep.png` into `dir`.
 ///
 /// # Errors
 ///
@@ -187,7 +214,7 @@ pub fn write_sweep(dir: &Path, title: &str, cells: &[SweepCell]) -> Result<(), W
     made.add("sweep.jsonl", versioned_jsonl(cells));
     made.add("sweep.csv", sweep::csv(cells));
     made.add_figure(&figures::heat_map(title, cells))?;
-    write_files(dir, &made.files)
+    made.write(None).map(drop)
 }
 
 /// Writes `compare.html`, `compare.md`, all differences, `compare.csv`, and the record,
@@ -206,9 +233,8 @@ pub fn write_comparison(
     made.try_add("compare.html", comparison::html(record, duplicated))?;
     made.add("compare.md", comparison::markdown(record, duplicated));
     made.add("compare.jsonl", jsonl(&[record]));
-    make_folder(dir)?;
     let mut lines = |out: &mut dyn Write| comparison::write_csv(differences, out);
-    write_with(dir, Some(("compare.csv", &mut lines)), &made.files)?;
+    made.write(Some(("compare.csv", &mut lines)))?;
     Ok(dir.join("compare.html"))
 }
 
@@ -223,8 +249,7 @@ pub fn write_search(dir: &Path, search: &Search) -> Result<(), WriteError> {
     made.add("search.csv", search::csv(search));
     made.add("search.jsonl", search::jsonl(search));
     made.add_figure(&figures::search(search))?;
-    make_folder(dir)?;
-    write_files(dir, &made.files)
+    made.write(None).map(drop)
 }
 
 #[cfg(test)]
@@ -266,6 +291,7 @@ mod tests {
         assert_eq!(
             names,
             [
+                "aftermath-files.txt",
                 "cases.jsonl",
                 "junit.xml",
                 "outcome.png",
@@ -326,14 +352,16 @@ mod tests {
     #[test]
     fn figures_of_an_earlier_report_go_and_nothing_else_does() {
         let dir = folder("larger");
-        let mine = ["tradeoff-1.svg", "tradeoff-02.svg", "outputs-r3.png", "recovery.pdf", "x.svg"];
+        let mine =
+            ["tradeoff-1.svg", "tradeoff-02.svg", "outputs-r3.png", "recovery.pdf", "history.svg"];
         let old = ["tradeoff-2.svg", "tradeoff-r3-13.png", "outputs.png", "timeline-7.svg"];
         fs::create_dir_all(dir.join("recovery-9.svg")).unwrap();
+        OwnFiles::read(&dir).unwrap().claim(&old).unwrap();
         for name in mine.iter().chain(&old) {
             fs::write(dir.join(name), "of before").unwrap();
         }
         write_all(&dir, &[], &[]).unwrap();
-        assert!(mine.iter().all(|name| dir.join(name).is_file()), "not a figure's name");
+        assert!(mine.iter().all(|name| dir.join(name).is_file()), "they are not listed");
         assert!(old.iter().all(|name| !dir.join(name).exists()));
         assert!(dir.join("recovery-9.svg").is_dir());
         let records = sample::three_strategies();
@@ -349,6 +377,8 @@ mod tests {
     #[test]
     fn errors_name_the_file_and_leave_nothing_behind() {
         let dir = folder("taken");
+        write_all(&dir, &[], &[]).unwrap();
+        fs::remove_file(dir.join("summary.csv")).unwrap();
         fs::create_dir_all(dir.join("summary.csv").join("full")).unwrap();
         let error = write_all(&dir, &[], &[]).unwrap_err().to_string();
         assert!(error.contains("summary.csv: cannot be replaced: "), "{error}");

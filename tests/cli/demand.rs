@@ -32,7 +32,8 @@ fn an_excused_loss_fails_and_the_replay_command_repeats_that() {
     let replay = ran.stdout.lines().find(|line| line.contains(" replay ")).expect("a command");
     let words = Vec::from_iter(replay.split_whitespace().skip(1));
     aftermath(&words).exits(1);
-    aftermath(&words[..words.len() - 2]).exits(0);
+    let plain = aftermath(&words[..words.len() - 2]).exits(1);
+    assert!(!plain.complains("not accepted").stdout.contains("demanded"), "{}", plain.stdout);
 }
 
 #[test]
@@ -40,7 +41,8 @@ fn each_guarantee_allows_only_its_own_error() {
     use Status::{Broken, Held};
     let job = |strategy: &str, rest: &str| format!("strategies = ['{strategy}']\n{SMALL}{rest}");
     assert_eq!(verdicts(&job("passive-standby", LOSS)), [Held; 4]);
-    assert_eq!(verdicts(&format!("{TRANSACTIONS}{SLOW_STORE}")), [Held, Held, Broken, Broken]);
+    // Only at most once accepts a loss behind a transactional sink.
+    assert_eq!(verdicts(&format!("{TRANSACTIONS}{SLOW_STORE}")), [Broken, Held, Broken, Broken]);
     let log = format!("[protection]\ndedup = 'off'\n[sink]\nreads = 'every-write'\n{LOSS}");
     assert_eq!(verdicts(&job("checkpoint-rollback", &log)), [Held, Broken, Held, Broken]);
     // Its counts lack inputs, which only at most once allows.
@@ -70,8 +72,12 @@ fn a_loss_outside_the_fault_model_fails() {
     let both = "[[fault]]\nmachine-loss = { node = ['count/0/0', 'count/0/1'] }\nat = '120ms'\n\
                 for = '20ms'\n";
     let text = format!("strategies = ['passive-standby']\n{SMALL}{both}");
-    let [plain, .., exactly] = verdicts(&text);
-    assert_eq!([plain, exactly], [Status::NotCovered, Status::Broken]);
+    assert_eq!(verdicts(&text)[0], Status::Broken);
+    // Inputs are missing from the totals, and a bound on lost outputs says nothing about those.
+    assert_eq!(verdicts(&format!("expect.lost = {{ max = 300 }}\n{text}"))[0], Status::Broken);
+    let bound = "expect.inputs_missing = { max = 300 }";
+    let [accepted, .., exactly] = verdicts(&format!("{bound}\n{text}"));
+    assert_eq!([accepted, exactly], [Status::NotCovered, Status::Broken]);
     run_text("unknown-demand", &text, &["--guarantee", "once"]).exits(2).complains("exactly-once");
 }
 
@@ -79,10 +85,10 @@ fn a_loss_outside_the_fault_model_fails() {
 fn no_baseline_excuses_a_run() {
     let scratch = Scratch::new("demand-check");
     let lossy = format!("strategies = ['amnesia']\n{SMALL}{LOSS}");
-    for (name, text, code) in [("lossy", lossy, 1), ("untested", untested(""), 3)] {
+    for (name, text, blessed, code) in [("lossy", lossy, 0, 1), ("untested", untested(""), 3, 3)] {
         let path = scratch.write(&format!("{name}.toml"), text);
         let check = ["check", &path, "--baseline", &scratch.at(&format!("{name}.baseline"))];
-        aftermath(&[&check[..], &["--bless"]].concat()).exits(0);
+        aftermath(&[&check[..], &["--bless"]].concat()).exits(blessed);
         let ran = aftermath(&[&check[..], &["--guarantee", "at-least-once"]].concat()).exits(code);
         assert!(ran.unwrapped().contains("was demanded"), "{}", ran.stdout);
     }

@@ -10,7 +10,8 @@ use std::path::Path;
 use std::process::Stdio;
 
 /// Files that a search writes.
-const FILES: [&str; 4] = ["search.csv", "search.jsonl", "search.png", "search.svg"];
+const FILES: [&str; 5] =
+    ["aftermath-files.txt", "search.csv", "search.jsonl", "search.png", "search.svg"];
 
 /// The leader of `count` is paused from 125 ms on.
 const PAUSE: &str = "[[fault]]\npause = { node = \"count\" }\nat = \"125ms\"\nfor = \"26ms\"\n";

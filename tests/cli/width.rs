@@ -59,7 +59,7 @@ fn results_fit() {
     let long = "a value of many words ".repeat(8);
     let expected = scratch.write("a.csv", format!("id,text\n1,{long}\n2,b\n"));
     let observed = scratch.write("b.csv", format!("id,text\n1,{long}more\n"));
-    assert_fits(&aftermath_at(80, &["compare", &expected, &observed, "--out", &out]).exits(0), 80);
+    assert_fits(&aftermath_at(80, &["compare", &expected, &observed, "--out", &out]).exits(1), 80);
 }
 
 #[test]

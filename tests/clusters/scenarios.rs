@@ -14,6 +14,7 @@ use aftermath_core::workload::{Client, Recorded};
 use aftermath_harness::shrink::{Limits, shrink};
 use aftermath_record::record::{Record, Status};
 use aftermath_record::summary::Report;
+use aftermath_reports::own_files::{OwnFiles, RUNS};
 use aftermath_runner::explore::campaign::{self, Campaign};
 use aftermath_runner::explore::real_runs::RealRuns;
 use aftermath_runner::explore::timelines::add_timelines;
@@ -215,8 +216,16 @@ fn a_report_in_another_folder_links_only_to_its_own_copies_of_the_runs() {
     assert_eq!(text("first/runs/pair/loses/2/n1.log"), "seed 2");
     assert_eq!(report(&other.at("first"), "first").exits(0).stderr, "");
 
-    fs::create_dir_all(other.at("second/runs/pair/loses/0")).expect("it can be made");
-    other.write("second/runs/pair/loses/0/n1.log", "mine");
+    for out in ["second", "foreign"] {
+        fs::create_dir_all(other.at(&format!("{out}/runs"))).expect("it can be made");
+        if out == "second" {
+            let own = OwnFiles::read(other.at(out).as_ref());
+            own.and_then(|mut own| own.claim(&[RUNS])).expect("it can be listed");
+        }
+        fs::create_dir_all(other.at(&format!("{out}/runs/pair/loses/0"))).expect("it can be made");
+        other.write(&format!("{out}/runs/pair/loses/0/n1.log"), "mine");
+    }
+    report(&other.at("first"), "foreign").exits(2).complains("aftermath did not write");
     fs::remove_dir_all(other.at("first/runs/pair/loses/1")).expect("it can be removed");
     #[cfg(unix)]
     for (target, link) in [("runs/pair/loses/1", "1"), ("calls", "2/n9.log")] {

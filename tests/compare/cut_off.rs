@@ -10,7 +10,7 @@ const ONE_LOST: [u64; 5] = [1, 0, 0, 0, 0];
 #[track_caller]
 fn warns(observed: &str, warning: &str) {
     assert_eq!(counts(EXPECTED, observed, &[]), ONE_LOST, "{observed}");
-    let printed = compare(EXPECTED, observed, &[]).exits(0).stdout;
+    let printed = compare(EXPECTED, observed, &[]).exits(1).stdout;
     let printed = Vec::from_iter(printed.split_whitespace()).join(" ");
     assert!(printed.contains(warning), "{printed}");
 }
@@ -21,7 +21,7 @@ fn a_quote_that_takes_in_rows_is_named() {
     let observed = expected.replace("2\t20\tplain\n", "");
     compare(expected, &observed, &[]).exits(2).complains("expected:2").complains("--quotes none");
     assert_eq!(counts(expected, &observed, &["--quotes=none"]), ONE_LOST);
-    assert_eq!(counts(expected, &observed, &["--quotes=standard"]), [0; 5]);
+    assert_eq!(counts(expected, &observed, &["--quotes=standard", "--ignore=note"]), [0; 5]);
     let address = "id,value\n1,\"12 Main St\nSpringfield, IL\"\n2,x\n";
     assert_eq!(counts(address, "id,value\n2,x\n", &[]), ONE_LOST);
     let both = counts("id,value\n1,\"\"\"a\"\n", "id,value\n1,\"a\n", &["--quotes=standard=none"]);

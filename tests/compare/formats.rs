@@ -117,9 +117,10 @@ fn every_report_says_that_only_ids_were_compared() {
     let expected = scratch.write("expected", "id,amount,shop,note\n1,5,\"3,4\",x\n2,1.0,b,x\n");
     let observed = scratch.write("observed", "id,amount,shop\n1,9,\"3,4\"\n2,1,b\n");
     let out = scratch.at("out");
-    let ran = aftermath(&["compare", &expected, &observed, "--claims=exactly-once", "--out", &out]);
-    let stdout = ran.exits(0).stdout;
-    assert_has(&stdout, &["held for the ids only", "the column `amount` differs"]);
+    let arguments = ["compare", &expected, &observed, "--claims=exactly-once", "--out", &out];
+    let ignoring = aftermath(&[&arguments[..], &["--ignore=amount,note"]].concat());
+    assert_has(&ignoring.exits(0).stdout, &["held for the ids only"]);
+    assert_has(&aftermath(&arguments).exits(3).stdout, &["the columns `amount`, `note` differ"]);
     for file in ["compare.md", "compare.html", "compare.jsonl"] {
         let text = std::fs::read_to_string(scratch.at(&format!("out/{file}"))).unwrap();
         assert_has(&text, &["Only ids were compared", "amount"]);
@@ -265,13 +266,17 @@ fn the_hint_for_avros_wrapped_unions_makes_the_files_equal() {
         (r#"{"id":1}"#, r#"{"id":{"int":1}}"#, "id", "--id id=id.int"),
     ] {
         let (option, advised) = hint.split_once(' ').expect("an option and its value");
-        assert_has(&compare(expected, observed, &[option, columns]).exits(0).stdout, &[hint]);
-        assert_eq!(counts(expected, observed, &[option, advised]), [0; 5], "{hint}");
+        assert_has(&compare(expected, observed, &[option, columns]).exits(1).stdout, &[hint]);
+        assert_eq!(
+            counts(expected, observed, &[option, advised, "--ignore=note"]),
+            [0; 5],
+            "{hint}"
+        );
     }
     let record = |total: &str| format!("{{\"id\":1,\"value\":{{\"n\":1,\"total\":{total}}}}}");
-    let nested = compare(&record("5"), &record(r#"{"long":5}"#), &[]).exits(0);
+    let nested = compare(&record("5"), &record(r#"{"long":5}"#), &[]).exits(1);
     assert_has(&nested.stdout, &["Avro"]);
-    assert!(!compare(&record("5"), &record("6"), &[]).exits(0).stdout.contains("Avro"));
+    assert!(!compare(&record("5"), &record("6"), &[]).exits(1).stdout.contains("Avro"));
     let timed = r#"{"id":1,"value":5,"at":{"long":17}}"#;
     compare(timed, timed, &["--time=at"]).exits(2).complains("name the column `at.long`");
 }
@@ -377,12 +382,12 @@ fn the_names_of_partitions_are_columns() {
         aftermath(&["compare", &expected, &parts, "--claims=exactly-once", "--out", &out, more])
     };
     assert_has(&run("--value=state").exits(1).stdout, &["1 output is wrong", "TX"]);
-    assert_has(&run("--id=id").exits(0).stdout, &["the column `state` differs"]);
+    assert_has(&run("--id=id").exits(3).stdout, &["the column `state` differs"]);
 }
 
 #[test]
 fn an_id_that_is_a_time_in_another_format_is_pointed_out() {
-    let ran = compare("id\n2012-01-01T00:00:00.000\n", "id\n2012-01-01 00:00:00\n", &[]).exits(0);
+    let ran = compare("id\n2012-01-01T00:00:00.000\n", "id\n2012-01-01 00:00:00\n", &[]).exits(1);
     assert_has(&ran.stdout, &["different formats"]);
 }
 

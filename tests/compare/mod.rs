@@ -5,6 +5,7 @@ mod formats;
 mod history;
 mod logs;
 mod model;
+mod other_columns;
 mod parquet;
 mod sizes;
 mod transactions;
@@ -27,8 +28,17 @@ pub fn compare(expected: &str, observed: &str, more: &[&str]) -> Ran {
 }
 
 fn record(expected: &str, observed: &str, more: &[&str]) -> Record {
-    let ran = compare(expected, observed, &[&["--format", "json"], more].concat()).exits(0);
-    load::record(ran.stdout.trim()).expect("a record")
+    let ran = compare(expected, observed, &[&["--format", "json"], more].concat());
+    record_of(ran)
+}
+
+/// The record that a comparison without a guarantee has printed. Any difference fails it.
+#[track_caller]
+fn record_of(ran: Ran) -> Record {
+    let record = load::record(ran.stdout.trim()).unwrap_or_else(|_| panic!("{ran:?}"));
+    let Counts { lost, duplicates, wrong, unexpected, .. } = record.counts;
+    ran.exits(i32::from(lost + duplicates + wrong + unexpected > 0));
+    record
 }
 
 /// Lost, duplicates, wrong, unexpected, reordered.
@@ -46,7 +56,7 @@ fn a_lost_output_and_a_duplicate_are_told_with_their_lines_and_judged_by_the_cla
     let compare = |more: &[&str]| {
         aftermath(&[&["compare", files[0], files[1], "--out", &out], more].concat())
     };
-    let told = compare(&[]).exits(0).stdout;
+    let told = compare(&[]).exits(1).stdout;
     assert!(told.contains("lost outputs and duplicated others"), "{told}");
     for place in ["orders-expected.csv:7)", "orders-observed.csv:5, 7)"] {
         assert!(told.contains(place), "{place} is missing in\n{told}");
@@ -170,7 +180,7 @@ fn every_difference_is_in_a_file_and_the_evidence_says_what_it_leaves_out() {
 
 #[test]
 fn an_output_that_nobody_expected_is_no_wrong_value() {
-    let told = |observed: &str| compare("id\n1\n2\n", observed, &[]).exits(0).stdout;
+    let told = |observed: &str| compare("id\n1\n2\n", observed, &[]).exits(1).stdout;
     let said = "delivered every output exactly once, and added 1 unexpected output.";
     assert!(told("id\n1\n2\n3\n").contains(said), "{}", told("id\n1\n2\n3\n"));
     let lost = told("id\n1\n3\n");

@@ -67,6 +67,7 @@ proptest! {
         let due = scratch.write("due", format!("id,value,time\n{}", String::from_iter(expected.iter().map(csv))));
         let came = scratch.write("came", String::from_iter(observed.iter().map(json)));
         let request = Request {
+            ignore: &[],
             expected: Path::new(&due),
             observed: Path::new(&came),
             id: &["id".to_string()],

@@ -42,7 +42,7 @@ fn what_stands_far_down_still_counts() {
     compare(&commas, &commas, &[]).exits(2).complains("ambiguous").complains("expected:2:7");
 
     let blank = "\n".repeat(10 * ROWS);
-    let ran = compare("id\n1\n", &format!("{blank}id\n2\n"), &[]).exits(0);
+    let ran = compare("id\n1\n", &format!("{blank}id\n2\n"), &[]).exits(1);
     assert!(ran.stdout.contains(&format!("observed:{}", 10 * ROWS + 2)), "{}", ran.stdout);
 }
 
@@ -55,8 +55,8 @@ fn two_pipes_may_be_filled_one_after_the_other() {
     let mut shell = crate::support::command("sh");
     let script = "mkfifo 1 2; (cat due >1; cat came >2) & \"$0\" compare 1 2";
     shell.current_dir(scratch.path()).args(["-c", script, crate::support::PROGRAM]);
-    let told = crate::support::finish(shell).exits(0).stdout;
-    assert!(told.contains("exactly once") && told.contains("the column `a` differs"), "{told}");
+    let told = crate::support::finish(shell).exits(3).stdout;
+    assert!(told.contains("exactly once") && told.contains("columns `a`, `b` differ"), "{told}");
 }
 
 #[test]
@@ -87,20 +87,21 @@ fn a_value_may_have_128_levels() {
 }
 
 #[test]
-fn memory_is_limited_and_the_hint_about_other_columns_gives_way() {
+fn memory_is_limited_and_other_columns_that_do_not_fit_are_no_pass() {
     let file = format!("id,a,b,c,d\n{}", rows(|id| format!("{id},1,2,3,4\n")));
     let ran = compare(&file, &file, &["--memory=2", "--value=a"]).exits(2);
     ran.complains("more than 2 MiB").complains("--memory");
-    let told = compare(&file, &file, &["--memory=3"]).exits(0).stdout;
-    assert!(told.contains("4 columns of the first 16,384 expected rows"), "{told}");
+    let told = compare(&file, &file, &["--memory=3"]).exits(3).stdout;
+    assert!(told.contains("`d` were not checked beyond row 16,384"), "{told}");
+    compare(&file, &file, &["--memory=3", "--ignore=*"]).exits(0);
 }
 
 #[test]
 fn other_columns_of_a_repeated_id_may_come_in_any_order() {
     let expected = "id,a,b\n1,x,p\n1,y,q\n2,z,r\n";
-    let told = |observed| compare(expected, observed, &[]).exits(0).stdout;
-    assert!(told("id,a,b\n1,y,q\n1,x,p\n2,z,r\n").contains("since there is no column `value`"));
-    assert!(told("id,a,b\n1,y,q\n1,x,r\n2,z,r\n").contains("the column `b` differs"));
+    let told = |observed, code| compare(expected, observed, &[]).exits(code).stdout;
+    assert!(told("id,a,b\n1,y,q\n1,x,p\n2,z,r\n", 0).contains("since there is no column `value`"));
+    assert!(told("id,a,b\n1,y,q\n1,x,r\n2,z,r\n", 3).contains("column `b` differs"));
 }
 
 #[test]

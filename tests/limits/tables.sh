@@ -61,14 +61,16 @@ keys() {
     text "('{\"id\":1' + ''.join(f',\"k{n}\":1' for n in range(1, $1)) + '}\n') * 20" >file
 }
 keys 250000
-expect "250,000 keys" 0 "$held" "${same[@]}"
+expect "250,000 keys" 0 "$held" "${same[@]}" --ignore '*'
+expect "250,000 keys that are not ignored" 3 "inconclusive" "${same[@]}"
 keys 250001
 expect "250,001 keys" 2 "more than 250000 columns or keys" "${same[@]}"
 columns() {
     text "'id' + ''.join(f',k{n}' for n in range(1, $1))" "('\n1' + ',1' * ($1 - 1)) * 20" >file
 }
 columns 250000
-expect "250,000 columns" 0 "$held" "${same[@]}"
+expect "250,000 columns" 0 "$held" "${same[@]}" --ignore '*'
+expect "250,000 columns that are not ignored" 3 "inconclusive" "${same[@]}"
 columns 250001
 expect "250,001 columns" 2 "more than 250000 columns or keys" "${same[@]}"
 

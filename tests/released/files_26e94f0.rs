@@ -80,7 +80,8 @@ fn service_runs_give_the_same_counts() {
 fn compare_finds_the_same_differences() {
     let release = release();
     let files = "scenarios/data/orders-expected.csv scenarios/data/orders-observed.csv";
-    release.run(&format!("compare {files} --out new")).exits(0);
+    // The release passed any difference unless a guarantee was named.
+    release.run(&format!("compare {files} --out new")).exits(1);
     assert_eq!(release.read("new/compare.csv"), release.read("records/compare/compare.csv"));
     assert_same_counts(&release, "records/compare/compare.jsonl", "new/compare.jsonl");
     let old = aftermath_reports::load::record(&release.read("records/compare/compare.jsonl"));

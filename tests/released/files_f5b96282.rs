@@ -120,8 +120,18 @@ fn undo_corrections(old: &Value, new: &mut Value) {
 
 const CORRECTIONS: Corrections = Corrections {
     may_change: &MAY_CHANGE,
-    // As in a real Artemis, the primary of that model returns empty and serves beside its backup.
-    now_broken: &["records/model"],
+    now_broken: &[
+        // As in a real Artemis, the primary of that model returns empty and serves beside its backup.
+        "records/model",
+        // The release passed any difference unless a guarantee was named.
+        "printed/compare-console.json",
+        "printed/compare-nested.json",
+        "printed/compare-parts.json",
+        "printed/compare-psql.json",
+        "printed/compare-rows.json",
+        "printed/compare-semicolons.json",
+        "printed/compare-utf16.json",
+    ],
     undo: undo_corrections,
 };
 

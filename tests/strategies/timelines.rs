@@ -12,6 +12,7 @@ input = { generated = { tuples = 4000, keys = 200 }, rate_per_s = 5 }
 timing = { heartbeat = "5s", interval = "60s" }
 sink = { kind = "transactional", reads = "every-write", transaction_timeout = "90s" }
 fault = [{ storage-slow = { node = "count", by = "60s" }, at = "400s", for = "100s" }]
+expect.lost = { max = 4000 }
 "#;
 
 /// A count loses its machine.

@@ -1,5 +1,6 @@
 //! Checks the expectations of a scenario about single runs.
 
+use crate::judgement::{Expected, allows_loss};
 use crate::limit::{Limit, resolve};
 use aftermath_record::quantity::{Number, Quantity};
 use aftermath_record::reading::Reading;
@@ -69,6 +70,13 @@ pub fn describes_a_break(case: AnyCase) -> bool {
     let expect = case.expect();
     expect.status == Some(Status::Broken)
         && *expect != Expect { status: expect.status, ..Expect::default() }
+}
+
+/// Whether a case accepts a loss in any way. A sweep asks this, because it checks no bounds.
+pub fn accepts_loss(case: AnyCase) -> bool {
+    let mut bounds = case.expect().run.iter();
+    bounds.any(|(quantity, bound)| allows_loss(*quantity, &resolve(case, *quantity, bound).1))
+        || Expected::of(case).accepts_loss()
 }
 
 /// The expectations of a case, less those that describe a failure which it expects. Under those, a

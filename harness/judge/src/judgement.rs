@@ -34,6 +34,14 @@ pub struct Expected {
     /// Whether retained memory stays bounded.
     pub memory_bounded: Option<bool>,
     pub numbers: Vec<Number>,
+    /// Whether something other than these expectations has accepted a loss, such as a baseline.
+    #[serde(skip)]
+    pub is_loss_accepted: bool,
+}
+
+/// Whether a bound allows outputs or inputs to be missing.
+pub fn allows_loss(quantity: Quantity, limit: &Limit) -> bool {
+    matches!(quantity, Quantity::Lost | Quantity::InputsMissing) && limit.upper() != Some(0)
 }
 
 /// The expectation about one number of all runs.
@@ -132,6 +140,32 @@ impl Expected {
             value: expect.value,
             memory_bounded: expect.memory.map(|word| word == MemoryWord::Bounded),
             numbers,
+            is_loss_accepted: false,
+        }
+    }
+
+    /// Whether the case accepts [a loss that breaks no claim](Record::has_loss_to_accept). It does
+    /// so by expecting a gap or no claim, or by a bound that allows a loss.
+    pub fn accepts_loss(&self) -> bool {
+        self.status == Some(Status::NotCovered)
+            || self.delivery.is_some_and(|(gap, _)| gap)
+            || self.numbers.iter().any(|number| allows_loss(number.quantity, &number.limit))
+            || self.is_loss_accepted
+    }
+
+    /// Whether a run has lost data, and the case does not accept that.
+    pub fn rejects_loss(&self, record: &Record) -> bool {
+        record.has_loss_to_accept() && !self.accepts_loss()
+    }
+
+    /// The expectations that some of the runs can be judged by. Those about the mean of all runs, or
+    /// about the worst of them, need all seeds.
+    pub fn of_some_runs(&self) -> Expected {
+        Expected {
+            status: self.status,
+            broken_runs: self.broken_runs.map(|(_, most)| (0, most)),
+            is_loss_accepted: self.accepts_loss(),
+            ..Expected::default()
         }
     }
 
@@ -171,6 +205,9 @@ pub struct CaseVerdict {
     incomplete: bool,
     /// Whether the runs are judged by their histories.
     has_histories: bool,
+    /// The number of runs with a [loss to accept](Record::has_loss_to_accept), and the name of the
+    /// first.
+    losses: Option<(u64, String)>,
     /// Whether any run lost outputs.
     gap: bool,
     /// Whether any run repeated outputs.
@@ -186,12 +223,28 @@ pub struct CaseVerdict {
 }
 
 impl CaseVerdict {
+    /// The totals of these runs.
+    pub fn of<'r>(
+        expected: &Expected,
+        records: impl IntoIterator<Item = &'r Record>,
+    ) -> CaseVerdict {
+        let mut verdict = CaseVerdict::default();
+        for record in records {
+            verdict.add(expected, record);
+        }
+        verdict
+    }
+
     /// Adds one run to the totals.
     pub fn add(&mut self, expected: &Expected, record: &Record) {
         *self.by_status.entry(record.status).or_default() += 1;
         self.has_failed_run |= expected.fails(record);
         self.has_histories |= record.history.is_some();
         self.add_doubts(expected, record);
+        if record.has_loss_to_accept() {
+            let name = || words::seed_name((record.run.seed, record.run.stratum));
+            self.losses.get_or_insert_with(|| (0, name())).0 += 1;
+        }
         for (mark, is_reached) in &record.must_reach {
             *self.reached.entry(mark.clone()).or_default() += u64::from(*is_reached);
         }
@@ -237,11 +290,6 @@ impl CaseVerdict {
         }
     }
 
-    /// Stops demanding that marks are reached, because the runs so far are only a part of the case.
-    pub fn waive_marks(&mut self) {
-        self.reached.clear();
-    }
-
     /// The number of runs that have been added.
     pub fn runs(&self) -> u64 {
         self.by_status.values().sum()
@@ -254,12 +302,13 @@ impl CaseVerdict {
     /// | the runs | status |
     /// |---|---|
     /// | one [fails](Expected::fails) by itself, or a check over all of them fails | broken |
+    /// | one has a loss to accept, and the case [does not](Expected::accepts_loss) | broken |
     /// | none reached a mark that must be reached | inconclusive |
     /// | none is conclusive, or one may hide a violation | inconclusive |
     /// | one is not covered | not covered |
     /// | none of these | held |
     ///
-    /// The third row is skipped if the case expects inconclusive runs and none is incomplete. A run
+    /// The fourth row is skipped if the case expects inconclusive runs and none is incomplete. A run
     /// that may hide a violation does not count if the case expects only a least number of broken
     /// runs, has that many, and has no incomplete run.
     pub fn result(&self, expected: &Expected, name: CaseName) -> CaseResult {
@@ -273,6 +322,9 @@ impl CaseVerdict {
         let can_be_checked = !in_doubt && (has_conclusive_run || !self.has_histories);
         let mut checks =
             if can_be_checked || accepts_inconclusive { self.checks(expected) } else { Vec::new() };
+        if !expected.accepts_loss() {
+            checks.extend(self.unaccepted_loss());
+        }
         let lacks_mark = self.reached.values().any(|runs| *runs == 0);
         let lacks_evidence = !has_conclusive_run || in_doubt;
         // A failure comes first, because no missing evidence in another run undoes it.
@@ -303,7 +355,32 @@ impl CaseVerdict {
             status,
             runs,
             checks,
+            accepts_loss: self.losses.is_some() && expected.accepts_loss(),
+            is_expected_uncovered: expected.status == Some(Status::NotCovered),
         }
+    }
+
+    /// Judges a case of which these runs are only a part, by [what they can show](Expected::of_some_runs).
+    pub fn result_so_far(mut self, expected: &Expected, name: CaseName) -> CaseResult {
+        // Other runs may yet reach the marks.
+        self.reached.clear();
+        self.result(&expected.of_some_runs(), name)
+    }
+
+    /// Whether a run may hide a violation, so that no further run can make the case hold.
+    pub fn is_in_doubt(&self) -> bool {
+        self.in_doubt || self.incomplete
+    }
+
+    /// The failed check of a case that does not accept its losses, if it has any.
+    fn unaccepted_loss(&self) -> Option<Check> {
+        let (runs, first) = self.losses.as_ref()?;
+        Some(Check {
+            what: "data loss".into(),
+            expected: "in no run".into(),
+            measured: format!("in {runs} of {}, first {first}", plural(self.runs(), "run")),
+            held: false,
+        })
     }
 
     fn has(&self, status: Status) -> bool {
@@ -317,7 +394,8 @@ impl CaseVerdict {
     /// Whether the case expects nothing but a least number of broken runs, and has that many. A run
     /// that hides a further violation cannot change the verdict then.
     fn has_broken_enough(&self, expected: &Expected) -> bool {
-        let only_that = Expected { broken_runs: expected.broken_runs, ..Expected::default() };
+        let Expected { broken_runs, is_loss_accepted, .. } = *expected;
+        let only_that = Expected { broken_runs, is_loss_accepted, ..Expected::default() };
         matches!(expected.broken_runs, Some((min, None)) if self.broken_runs() >= min)
             && *expected == only_that
             && !self.incomplete

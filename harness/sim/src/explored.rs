@@ -2,6 +2,7 @@
 
 use crate::Results;
 use aftermath_record::record::{Record, Status};
+use aftermath_record::success::{Completeness, decide};
 use aftermath_record::words::{self, plural};
 use aftermath_runner::explore::campaign::Outcome;
 use aftermath_runner::explore::fault_search::{Example, Findings, Shrinking};
@@ -42,7 +43,8 @@ impl Explored {
     /// or if a mark was [never reached](ExploredCase::never_reached).
     #[track_caller]
     pub fn assert_held(&self) {
-        assert!(self.cases.iter().all(|case| case.status() == Status::Held), "{self}");
+        let standings = self.cases.iter().map(|case| case.status().into());
+        assert!(decide(Completeness::Whole, standings).is_ok(), "{self}");
         println!("{self}");
     }
 

@@ -67,21 +67,24 @@ impl Results {
         marks
     }
 
-    /// Passes if every guarantee and every expectation held in every run.
+    /// Passes if every guarantee and every expectation held in every run, by the same rule as the
+    /// command line.
     ///
     /// # Panics
     /// If a run broke a guarantee or an expectation; the message has the evidence and a command
     /// that reproduces the run. Also if a case is inconclusive; the message names the missing
-    /// evidence.
+    /// evidence. Also if data was lost that the scenario does not accept, or if nothing was put to
+    /// the test.
     #[track_caller]
     pub fn assert_held(&self) {
-        let fails =
-            |case: &&CaseResult| matches!(case.status, Status::Broken | Status::Inconclusive);
-        let failed: Vec<String> =
-            self.cases.iter().filter(fails).map(|case| one_line(case, &self.records)).collect();
-        if !failed.is_empty() {
-            let report = Report::of(&self.records, &self.cases);
-            panic!("{}\n\n{}", failed.join("\n"), table::render(&report, false));
+        let report = Report { requires_all_runs: true, ..Report::of(&self.records, &self.cases) };
+        if let Err(why) = report.decide() {
+            let fails =
+                |case: &&CaseResult| matches!(case.status, Status::Broken | Status::Inconclusive);
+            let failed = self.cases.iter().filter(fails).map(|case| one_line(case, &self.records));
+            let failed = failed.reduce(|lines, line| format!("{lines}\n{line}"));
+            let headline = failed.unwrap_or_else(|| format!("{}: {why}", self.scenario.name));
+            panic!("{headline}\n\n{}", table::render(&report, false));
         }
         print!("{}", self.scenario.note_lines());
     }

@@ -170,12 +170,11 @@ fn judge_alone(scenario: &config::Scenario, outcome: &mut Outcome) {
     for case in &mut outcome.cases {
         let of_case = |known: &AnyCase| known.name() == case.case && known.label() == case.strategy;
         let expected = scenario.every_case().find(of_case).map(Expected::of).unwrap_or_default();
-        let expected = Expected { status: expected.status, ..Expected::default() };
-        let mut verdict = CaseVerdict::default();
+        // The seed is given to see its run fail, even if the case allows some broken runs.
+        let expected = Expected { broken_runs: None, ..expected };
         let records = outcome.records.iter().filter(|record| record.run.case_name() == case.name());
-        records.for_each(|record| verdict.add(&expected, record));
-        verdict.waive_marks();
-        *case = verdict.result(&expected, case.name());
+        let verdict = CaseVerdict::of(&expected.of_some_runs(), records);
+        *case = verdict.result_so_far(&expected, case.name());
     }
 }
 

@@ -59,6 +59,7 @@ pub struct Head {
     /// Whether the user has not said how fields are quoted.
     pub(super) guesses_quotes: bool,
     pub(super) may_be_torn: bool,
+    pub(super) lists_later_keys: bool,
     /// The columns whose cells must be UTF-8, if others need not.
     pub(super) asked: Vec<String>,
     /// The columns in the names of its folders, with their values.

@@ -12,10 +12,9 @@ pub fn rows(head: &Head, blocks: &Blocks, scan: &mut Scan, go_on: Visitor) -> Op
     let mut object = Object::default();
     let mut end = 0;
     let columns = scan.columns;
+    let is_in_head = |key: &str| head.names.binary_search_by(|known| (**known).cmp(key)).is_ok();
     // A row may lack a key with a dot, which is then no path.
-    let is_key = Vec::from_iter(
-        columns.iter().map(|name| head.names.binary_search_by(|known| (**known).cmp(name)).is_ok()),
-    );
+    let is_key = Vec::from_iter(columns.iter().map(|name| is_in_head(name)));
     for (line, text) in (blocks.above + 1..).zip(blocks.text.split_inclusive('\n')) {
         let begin = end;
         end += text.len();
@@ -44,6 +43,10 @@ pub fn rows(head: &Head, blocks: &Blocks, scan: &mut Scan, go_on: Visitor) -> Op
                     go_on(Err(&|| blocks.at(begin..begin, too_wide())))
                 }
                 Ok(()) => {
+                    if head.lists_later_keys && scan.later_keys.len() < COLUMNS_MAX {
+                        let later = object.keys().filter(|key| !is_in_head(key));
+                        scan.later_keys.extend(later.map(str::to_string));
+                    }
                     object.prepare(columns.len());
                     let cell = |nth: usize| match object.cell(columns[nth]) {
                         Err(_) if is_key[nth] => Ok(None),

@@ -43,6 +43,7 @@ use decode::Chunks;
 use files::{Part, Unread};
 use folder::Files;
 use row::Scan;
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 /// One file, of which the first lines have been read.
@@ -57,6 +58,8 @@ pub struct Scanned {
     pub found: Vec<bool>,
     /// A warning that the last line was cut off, and left out.
     pub torn: Option<String>,
+    /// After [`Table::list_later_keys`], some of the keys of JSON that the first lines lack.
+    pub later_keys: BTreeSet<String>,
 }
 
 impl Table {
@@ -75,6 +78,11 @@ impl Table {
         let is_column = self.head.count(name) > 0;
         let may_be_path = name.contains('.') && self.head.is_of_json(name);
         is_column || (may_be_path && self.peek(&[name], &mut |_| true)[0])
+    }
+
+    /// Lets [`Table::rows`] also look for keys of JSON that the first lines lack.
+    pub fn list_later_keys(&mut self) {
+        self.head.lists_later_keys = true;
     }
 
     /// Whether the file has a header and no rows.
@@ -113,7 +121,7 @@ impl Table {
         let file = Path::new(&self.head.file).file_name().unwrap_or_default().display();
         let torn =
             scan.torn.map(|line| format!("Left out line {line} of {file}, which is cut off."));
-        Ok(Scanned { found: scan.found, torn })
+        Ok(Scanned { found: scan.found, torn, later_keys: scan.later_keys })
     }
 
     /// Visits the rows of the present block. Returns where they end, unless the visitor stopped.

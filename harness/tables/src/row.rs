@@ -7,6 +7,7 @@ use crate::diagnostic::{Diagnostic, Problem};
 use crate::head::Head;
 use crate::json::Cell;
 use crate::unions;
+use std::collections::BTreeSet;
 use std::ops::Range;
 
 /// Describes an error. That takes a pass over a block, so it is done only for those that are shown.
@@ -23,6 +24,8 @@ pub(super) struct Scan<'a> {
     pub commas: Commas,
     /// The last line, if it was cut off and left out.
     pub torn: Option<u64>,
+    /// The keys of JSON that the head lacks, if it asks for them.
+    pub later_keys: BTreeSet<String>,
     separator: Option<u8>,
     is_asked: Vec<bool>,
     /// The values of columns that are in the names of folders.
@@ -39,6 +42,7 @@ impl<'a> Scan<'a> {
             found: vec![false; columns.len()],
             commas: Commas::default(),
             torn: None,
+            later_keys: BTreeSet::new(),
             separator: head.separator,
             is_asked: columns.iter().map(|name| head.asked.iter().any(|it| it == name)).collect(),
             partitions: columns.iter().map(|name| head.partition(name).map(String::from)).collect(),

@@ -305,6 +305,8 @@ pub fn three_strategies_cases() -> Vec<CaseResult> {
         status,
         runs: BTreeMap::from([("held".to_owned(), 3)]),
         checks,
+        accepts_loss: false,
+        is_expected_uncovered: false,
     };
     vec![
         case(
@@ -585,6 +587,8 @@ pub fn clusters() -> (Vec<Record>, Vec<CaseResult>) {
             status,
             runs: BTreeMap::from([(crate::words::status(runs[0].status).to_owned(), 3)]),
             checks: Vec::new(),
+            accepts_loss: false,
+            is_expected_uncovered: false,
         });
         records.extend(runs);
     }

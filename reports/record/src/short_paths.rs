@@ -6,7 +6,7 @@ pub use crate::format::{
     application, conditions, difference, evidence, files, grounds, history, load, program_steps,
     quantity, reading, record, swept, system, timeline,
 };
-pub use crate::summary::{cost, coverage, frontier, harm, overview, row, setting};
+pub use crate::summary::{cost, coverage, frontier, harm, overview, row, setting, success};
 pub use crate::words::outcome;
 
 /// The quantities by which rows are compared, and their words.

@@ -209,7 +209,7 @@ fn a_sweep_without_steps_has_tested_nothing() {
 
 #[test]
 fn second_faults_that_could_not_be_tried_are_inconclusive_in_every_format() {
-    let outcome = |records: &[Record]| report(records).sweep_outcome().unwrap();
+    let outcome = |records: &[Record]| report(records).rows[0].step_table().unwrap().outcome();
     let held = held_sweep("correct");
     assert_eq!(outcome(&held), SweepOutcome::Held);
     assert_eq!(outcome(&held[..3]), SweepOutcome::HeldSoFar);

@@ -3,7 +3,6 @@
 use crate::history_summary;
 use crate::history_summary::Finding;
 use aftermath_record::format::quantity::Quantity;
-use aftermath_record::format::record::CaseResult;
 use aftermath_record::format::record::{Checker, Claimed, Guarantee, Record, Status, ValueClass};
 use aftermath_record::summary::Report;
 use aftermath_record::summary::measure::{Certainty, Extent, byte_rate, byte_size};
@@ -222,6 +221,9 @@ fn kept(verdict: Status, row: &Row) -> String {
             format!("{promised}: broken in {} of {runs}", broken - row.only_unmet)
         }
         Status::Broken if broken > 0 => format!("an expectation fails in {broken} of {runs}"),
+        Status::Broken if row.has_unaccepted_loss => {
+            format!("data lost in {} of {runs}, and not accepted", row.losses_to_accept)
+        }
         Status::Broken => "an expectation does not hold".to_owned(),
         _ if row.lacks_runs => words::incomplete(row.runs),
         _ if !row.checks_open.is_empty() => format!("inconclusive: {}", row.checks_open[0]),
@@ -261,15 +263,9 @@ pub fn cause_percent(row: &Row, cause: &str) -> String {
 
 /// How many runs are still to come, if it is known that there are any.
 pub fn missing(report: &Report) -> Option<String> {
-    let has_no_row = |case: &CaseResult| {
-        case.runs.values().any(|runs| *runs > 0) && !report.rows.iter().any(|row| row.is_of(case))
-    };
-    let lacks_runs = report.rows.iter().any(|row| row.lacks_runs);
     let count = match report.planned.filter(|planned| *planned > report.runs) {
         Some(planned) => format!("{} of {planned} runs are done", report.runs),
-        None if lacks_runs || report.cases.iter().any(has_no_row) => {
-            "not all runs are done".to_owned()
-        }
+        None if report.lacks_runs() => "not all runs are done".to_owned(),
         None => return None,
     };
     if report.rows.iter().any(|row| row.count(Status::Broken) > 0) {

@@ -63,7 +63,7 @@ fn an_edit_of_a_module_that_only_a_recovery_imports_discards_the_verdicts() {
     let project = shop_with_recovery("import recovery");
     sweep(&project, &["--fail-fast"]).exits(1).complains("in the first pass, after 1 of its");
     project.edit("recovery.py", "1", "2");
-    let ran = sweep(&project, &["--cpu-limit", "1ms"]).exits(4);
+    let ran = sweep(&project, &["--cpu-limit", "1ms"]).exits(3);
     ran.complains("recovery.py has changed").complains("no pass");
     assert!(ran.stdout.contains("Incomplete") && !ran.stdout.contains("held"), "{}", ran.stdout);
 }
@@ -77,6 +77,45 @@ fn an_edit_during_a_sweep_leaves_it_without_a_verdict() {
     assert_eq!(child.wait_with_output().unwrap().status.code(), Some(3));
     let junit = text_of(&project.folder.at("aftermath-out/junit.xml"));
     assert!(junit.contains("shop.py was edited during the sweep"), "{junit}");
+}
+
+#[test]
+#[ignore = "gate"]
+fn a_sweep_that_a_clock_has_cut_fails_and_one_with_a_limit_passes() {
+    let project = Project::impatient_shop();
+    let correct = ["sweep", "shop.toml", "--case", "correct", "--faults", "process-crash"];
+    let junit_fails =
+        || text_of(&project.folder.at("aftermath-out/junit.xml")).contains("<failure");
+    project.aftermath(&[&correct[..], &["--limit", "1"]].concat()).exits(0);
+    assert!(!junit_fails());
+    project.aftermath(&[&correct[..], &["--time-limit", "1ms"]].concat()).exits(3);
+    assert!(junit_fails());
+}
+
+#[test]
+#[ignore = "gate"]
+fn a_killed_sweep_leaves_no_result_of_the_one_before_it() {
+    let project = Project::impatient_shop();
+    let strict = || project.aftermath(&["report", "aftermath-out", "--strict", "--out", "merged"]);
+    project.edit("shop.py", "IS_BUGGY =", "IS_BUGGY = False and");
+    sweep(&project, &[]).exits(0);
+    strict().exits(0);
+    project.edit("shop.py", "IS_BUGGY = False and", "IS_BUGGY =");
+    let mut child = sweep_until(&project, "with a fault");
+    child.kill().unwrap();
+    child.wait().unwrap();
+    assert!(!project.folder.path().join("aftermath-out/junit.xml").exists());
+    // The kill may come after the first finding.
+    let ran = strict();
+    assert!(matches!(ran.code, Some(1 | 3)), "{ran:?}");
+    assert!(text_of(&project.folder.at("merged/junit.xml")).contains("<failure"));
+}
+
+#[test]
+#[ignore = "gate"]
+fn a_step_that_selects_nothing_beside_another_is_an_error() {
+    let ran = sweep(&Project::impatient_shop(), &["--step", "snyc"]).exits(2);
+    ran.complains("--step snyc selects no run");
 }
 
 mod wide {

@@ -2,6 +2,7 @@
 //! Delta tables of this folder (`make.py`).
 
 use crate::support::{Ran, Scratch, aftermath};
+use aftermath_record::record::Record;
 use serde_json::{Value, json};
 
 const EXPECTED: &str = "id,value,state\n1,10,New York: 50%\n2,20,New York: 50%\n3,30,\n";
@@ -26,15 +27,16 @@ fn compare(files: &[Files], observed: &str, more: &[&str]) -> Ran {
     let expected = scratch.write("expected", EXPECTED);
     let out = scratch.at("out");
     let observed = if files.is_empty() { observed.to_string() } else { scratch.at(observed) };
-    aftermath(&[&["compare", &expected, &observed, "--format=json", "--out", &out], more].concat())
+    // Only some tables have a state, and their tests compare it.
+    let options = ["--ignore=state", "--format=json", "--out", &out];
+    aftermath(&[&["compare", &expected, &observed], &options[..], more].concat())
 }
 
 /// The lost, duplicated, wrong and unexpected outputs, and the warnings.
 #[track_caller]
 fn found(ran: Ran) -> ([u64; 4], String) {
-    let record: Value = serde_json::from_str(&ran.exits(0).stdout).unwrap();
-    let count = |name| record["counts"][name].as_u64().unwrap();
-    (["lost", "duplicates", "wrong", "unexpected"].map(count), record["warnings"].to_string())
+    let Record { counts, warnings, .. } = super::record_of(ran);
+    ([counts.lost, counts.duplicates, counts.wrong, counts.unexpected], json!(warnings).to_string())
 }
 
 fn batch(parts: &[&str]) -> String {

@@ -266,13 +266,14 @@ fn run_and_replay_name_the_excuses_that_applied() {
     let records = || read("out/records.jsonl");
     let reports = || ["out/summary.md", "out/report.html"].map(read);
     let path = path(Excuse::TransactionTimeout);
-    aftermath(&["run", &path, "--case", "needed", "--out", &scratch.at("out")]).exits(0);
+    // The excuse clears the strategy, but the scenario does not accept the loss.
+    aftermath(&["run", &path, "--case", "needed", "--out", &scratch.at("out")]).exits(1);
     for report in reports() {
         let line = format!("{ALLOWED} transaction-timeout (1 of 1 run)");
         assert!(report.contains(&line), "{report}");
     }
     assert!(records().contains(r#""excuses":["transaction-timeout"]"#));
-    let replay = aftermath(&["replay", &path, "--case", "needed", "--seed", "0"]).exits(0);
+    let replay = aftermath(&["replay", &path, "--case", "needed", "--seed", "0"]).exits(1);
     let line = format!("\n  {ALLOWED} transaction-timeout\n");
     assert!(replay.stdout.contains(&line), "{}", replay.stdout);
 

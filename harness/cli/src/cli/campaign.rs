@@ -1,22 +1,26 @@
 //! `aftermath campaign`.
 
 use super::args::CampaignArgs;
+use super::conclusion::conclude;
 use super::exit::Exit;
 use super::failures::{self, ShrinkLimits, Unwritten};
+use super::folder::{Folder, Writes};
 use super::output::{Output, UsageError, check_real_runs, complain, disagree, screen, wrong};
 use super::progress::{Limits, Progress};
-use super::run::verdict;
-use super::selection::{describe, keep_cases, known, load_with_aim, require, set_demand, set_mode};
+use super::selection::{
+    describe, keep_cases, known, load_with_aim, require, require_matches, set_demand, set_mode,
+};
 use super::{cpu_time, engines, interrupt};
 use crate::records::{
-    CampaignFolder, CampaignPlan, MergedRecords, MergedSummary, Programs, Shard, named_programs,
-    pictured_runs,
+    CampaignFolder, CampaignPlan, MergedRecords, MergedSummary, Programs, Shard, is_of_campaign,
+    named_programs, pictured_runs,
 };
 use aftermath_core::Registry;
 use aftermath_core::hosts::Feature;
+use aftermath_record::success::{Completeness, PassDecision, Standing, decide};
 use aftermath_record::timeline::TracedRun;
 use aftermath_record::words::{list, plural};
-use aftermath_reports::write;
+use aftermath_reports::write::{self, ResultKind};
 use aftermath_runner::explore::campaign::{
     Block, Disagreement, Unit, resume_units, threads, units_by_seed,
 };
@@ -25,6 +29,7 @@ use aftermath_runner::explore::timelines::timelines;
 use aftermath_runner::judge::judgement::Expected;
 use aftermath_runner::subject::JudgedRun;
 use aftermath_terminal::table;
+use std::collections::BTreeSet;
 use std::mem;
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -43,6 +48,7 @@ pub fn campaign(args: &CampaignArgs, registry: &Registry) -> Result<Exit, UsageE
     keep_cases(&mut scenarios, &args.cases.names)?;
     require(&scenarios, Feature::Campaign)?;
     known(&args.selection.strategies.names, &scenarios, registry)?;
+    require_matches(&scenarios, &args.cases.names, &args.selection.strategies.names)?;
     let campaign = args.selection.campaign(&scenarios);
     let runs = campaign.runs();
     if runs > RUNS_MAX {
@@ -65,7 +71,11 @@ pub fn campaign(args: &CampaignArgs, registry: &Registry) -> Result<Exit, UsageE
     let stop = interrupt::listen();
     let plan = &CampaignPlan::of(&blocks);
     let programs = &named_programs(&scenarios);
+    let writes = Writes::of(ResultKind::Report, &scenarios);
+    let mut results = Folder::of_campaign(&args.out, &writes)?;
+    let resumes = is_of_campaign(&args.out);
     let worked = CampaignFolder::open(&args.out, plan, shard, programs, |folder| {
+        results.begin_campaign(writes, resumes)?;
         let mut output = Output::in_format(args.format);
         for scenario in &scenarios {
             output.print(&describe(scenario, &campaign));
@@ -126,6 +136,9 @@ impl Session<'_> {
         all.sort_by(|a, b| a.run.cmp(&b.run));
         all.dedup_by(|a, b| a.run == b.run);
         summary.report.timelines = all;
+        if summary.report.runs < ended.planned {
+            summary.report.own_decision = Some(self.decide_early(&summary));
+        }
         let out = &self.args.out;
         let page = write::write_report(out, &summary.report, |file| merged.write(file));
         let page = page.map_err(wrong)?;
@@ -149,6 +162,24 @@ impl Session<'_> {
         }
         self.check_real_runs()?;
         Ok(self.exit(&summary, ended, smaller.interrupted, output))
+    }
+
+    /// Decides on a campaign that has ended before its last run. A limit is its size, so it can pass,
+    /// but each case of the shard must have held within that limit.
+    fn decide_early(&self, summary: &MergedSummary) -> PassDecision {
+        let units = units_by_seed(self.blocks).filter(|unit| self.shard.has(unit));
+        let asked = BTreeSet::from_iter(units.map(|unit| unit.block));
+        let report = &summary.report;
+        let has_runs = |block: &Block| {
+            let name = block.name();
+            summary.final_standings.contains_key(&name)
+                || report.cases.iter().any(|case| case.name() == name)
+        };
+        let is_whole = !self.stop.load(Ordering::Relaxed)
+            && asked.into_iter().all(|block| has_runs(&self.blocks[block]));
+        let standings: Vec<Standing> =
+            report.standings().chain(summary.final_standings.values().copied()).collect();
+        decide(if is_whole { Completeness::Whole } else { Completeness::Cut }, standings)
     }
 
     /// Ctrl-C may end a real run during its set-up, which is then no error.
@@ -191,8 +222,7 @@ impl Session<'_> {
         }
         output.exit(match summary.report.runs {
             0 => Exit::NothingRan,
-            _ if !summary.failures.is_empty() => Exit::Broken,
-            _ => verdict(&summary.report.cases),
+            _ => conclude(summary.report.decide()),
         })
     }
 
@@ -231,7 +261,10 @@ impl Session<'_> {
         let late = || self.args.time_limit.is_some_and(|limit| progress.elapsed() >= limit);
         let is_spent = || self.args.cpu_limit.is_some_and(|limit| cpu_time::used() >= Some(limit));
         let finished = |unit: &Unit, runs: Vec<JudgedRun>| {
-            let fails = |run: &&JudgedRun| expected[unit.block].fails(&run.record);
+            let expected = expected[unit.block];
+            let fails = |run: &&JudgedRun| {
+                expected.fails(&run.record) || expected.rejects_loss(&run.record)
+            };
             let failing = runs.iter().filter(fails).count();
             if !self.folder.append(&runs) {
                 unwritten.store(true, Ordering::Relaxed);

@@ -2,12 +2,13 @@
 
 use super::args::{CompareArgs, Format};
 use super::exit::Exit;
-use super::folder::Folder;
-use super::output::{Output, UsageError, screen, wrong};
+use super::folder::{Folder, Writes};
+use super::output::{Output, UsageError, complain, screen, wrong};
 use aftermath_core::claims::Claims;
 use aftermath_record::files::records_jsonl;
-use aftermath_record::record::Status;
-use aftermath_reports::{comparison, write};
+use aftermath_record::success::{Completeness, Standing, decide};
+use aftermath_reports::comparison;
+use aftermath_reports::write::{self, ResultKind};
 use aftermath_runner::judge::observed::{self, Comparison, Request};
 use aftermath_tables::diagnostic::{Diagnostic, whole};
 use aftermath_tables::files::STDIN;
@@ -25,14 +26,9 @@ pub fn compare(args: &CompareArgs) -> Result<Exit, UsageError> {
                 "the report would be read as a part of {input}; choose another --out"
             )));
         }
-        let is_report = input.file_stem().is_some_and(|stem| stem == "compare");
-        let folder =
-            input.canonicalize().ok().and_then(|path| path.parent().map(Path::to_path_buf));
-        if is_report && folder.is_some() && folder == args.out.canonicalize().ok() {
-            let input = input.display();
-            return Err(wrong(format!("the report would overwrite {input}; choose another --out")));
-        }
     }
+    let writes = Writes::of(ResultKind::Comparison, &[]).reading([&args.expected, &args.observed]);
+    let _results = Folder::of_results(&args.out, &writes)?;
     let all = judged(args).map_err(|problem| UsageError(problem.to_string()))?;
     let Comparison { record, duplicated, .. } = &all;
     let page =
@@ -49,11 +45,10 @@ pub fn compare(args: &CompareArgs) -> Result<Exit, UsageError> {
             }
         },
     );
-    Ok(output.exit(match record.status {
-        Status::Broken => Exit::Broken,
-        Status::Inconclusive => Exit::Inconclusive,
-        Status::Held | Status::NotCovered => Exit::Held,
-    }))
+    if args.claims.is_none() && all.standing() == Standing::Broken {
+        complain("failed: the outputs differ; to allow losses or duplicates, name a --guarantee\n");
+    }
+    Ok(output.exit(decide(Completeness::Whole, [all.standing()]).into()))
 }
 
 fn judged(args: &CompareArgs) -> Result<Comparison, Diagnostic> {
@@ -65,6 +60,7 @@ fn judged(args: &CompareArgs) -> Result<Comparison, Diagnostic> {
         observed: &args.observed,
         id: &args.id,
         value: &args.value,
+        ignore: &args.ignore,
         time: args.time.as_deref(),
         headers: [&args.expected_columns, &args.observed_columns],
         quotes: args.quotes.map_or([None; 2], |both| both.map(Some)),

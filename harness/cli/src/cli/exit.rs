@@ -1,17 +1,18 @@
 //! Exit codes.
 
+use aftermath_record::success::{NoPass, PassDecision};
 use std::process::ExitCode;
 
 /// How the program ends. A panic, our own bug as well, exits with 101 by itself.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Exit {
-    /// Every promise and expectation held.
+    /// The result passes, or a command that judges nothing has done its work.
     Held,
-    /// At least one was broken.
+    /// A promise or an expectation was broken, or data was lost that nothing accepts.
     Broken,
     /// The command line, a scenario or a file is wrong, or something cannot be written.
     Usage,
-    /// Nothing was broken, and some (scenario, strategy) has no conclusive run.
+    /// Nothing was broken, but the result is no evidence: it is inconclusive, cut or unfinished.
     Inconclusive,
     /// Nothing ran.
     NothingRan,
@@ -32,6 +33,19 @@ impl Exit {
             Exit::NothingRan => 4,
             Exit::Bug => 101,
             Exit::Interrupted => 130,
+        }
+    }
+}
+
+impl From<PassDecision> for Exit {
+    fn from(decision: PassDecision) -> Exit {
+        match decision {
+            Ok(_) => Exit::Held,
+            Err(NoPass::Broken | NoPass::UnacceptedLoss) => Exit::Broken,
+            Err(NoPass::Unfinished | NoPass::Cut | NoPass::Inconclusive | NoPass::NothingHeld) => {
+                Exit::Inconclusive
+            }
+            Err(NoPass::Untested) => Exit::NothingRan,
         }
     }
 }

@@ -12,6 +12,7 @@ use aftermath_record::history::SCENARIO;
 use aftermath_record::record::{CaseName, Record};
 use aftermath_record::timeline::Timeline;
 use aftermath_record::words::plural;
+use aftermath_reports::own_files::FAILURES;
 use aftermath_runner::explore::campaign::Block;
 use aftermath_runner::explore::cluster_search::aimed_cluster;
 use aftermath_runner::judge::record::{RunId, demand_of, line_about, path_word};
@@ -73,7 +74,7 @@ pub fn write(
     blocks: &[Block],
     limits: ShrinkLimits,
 ) -> Result<Smaller, Unwritten> {
-    let folder = dir.join("failures");
+    let folder = dir.join(FAILURES);
     let failed =
         |e: io::Error| Unwritten::Disk(format!("cannot write to {}: {e}", folder.display()));
     remove_numbered(&folder).map_err(failed)?;

@@ -9,6 +9,7 @@ use aftermath_core::check::{
     check_with, read_history_within,
 };
 use aftermath_core::claims::Claims;
+use aftermath_record::success::{Completeness, Standing, decide};
 use aftermath_record::words::{list, plural};
 use aftermath_tables::diagnostic::{Diagnostic, Source};
 use aftermath_tables::files;
@@ -46,11 +47,12 @@ pub fn history(args: &HistoryArgs) -> Result<Exit, UsageError> {
             Format::Json => json_line(args.model, level, &file, &checked, skips_unchecked),
         },
     );
-    Ok(output.exit(match checked.report.verdict {
-        Verdict::Valid => Exit::Held,
-        Verdict::Invalid(_) => Exit::Broken,
-        Verdict::Undecided(_) => Exit::Inconclusive,
-    }))
+    let standing = match checked.report.verdict {
+        Verdict::Valid => Standing::Held,
+        Verdict::Invalid(_) => Standing::Broken,
+        Verdict::Undecided(_) => Standing::Inconclusive,
+    };
+    Ok(output.exit(decide(Completeness::Whole, [standing]).into()))
 }
 
 fn options(args: &HistoryArgs) -> Result<CheckOptions, UsageError> {

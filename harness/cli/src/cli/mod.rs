@@ -10,6 +10,7 @@ mod check;
 mod choose;
 mod compare;
 mod completions;
+mod conclusion;
 mod cpu_time;
 mod debug_log;
 mod engines;

@@ -2,11 +2,11 @@
 
 use super::args::{Format, PickArgs};
 use super::exit::Exit;
-use super::folder::Folder;
+use super::folder::{Folder, Writes};
 use super::output::{
     Output, UsageError, check_real_runs, complain, disagree, harmless, screen, wrong,
 };
-use super::selection::{NO_CASE, describe, keep_cases, known, load, set_mode};
+use super::selection::{NO_CASE, describe, keep_cases, known, load, require_matches, set_mode};
 use super::{engines, interrupt, progress};
 use crate::pick::{
     Candidate, Fit, Late, Ranking, Requirements, Stepped, Trial, check_alternatives, delay_faults,
@@ -17,10 +17,11 @@ use aftermath_record::files::records_jsonl;
 use aftermath_record::measure::{Axes, Certainty, Extent, Measure, bare_share_warning, title};
 use aftermath_record::quantity::Quantity;
 use aftermath_record::record::Status;
+use aftermath_record::success::{Completeness, PassDecision, Standing, decide};
 use aftermath_record::summary::{Report, Row, Stepping};
 use aftermath_record::words::inputs::miscounted;
 use aftermath_record::words::{plural, shown_case, time};
-use aftermath_reports::write;
+use aftermath_reports::write::{self, ResultKind};
 use aftermath_runner::explore::campaign::{Campaign, KEPT_MAX, Outcome};
 use aftermath_runner::explore::real_runs::RealRuns;
 use aftermath_runner::explore::timelines::{add_recorded, add_timelines};
@@ -38,6 +39,7 @@ pub fn pick(args: &PickArgs, registry: &Registry) -> Result<Exit, UsageError> {
     set_mode(&mut scenarios, args.selection.deterministic)?;
     keep_cases(&mut scenarios, &args.cases.names)?;
     known(&args.selection.strategies.names, &scenarios, registry)?;
+    require_matches(&scenarios, &args.cases.names, &args.selection.strategies.names)?;
     accept_any_status(&mut scenarios[0]);
     let scenario = &scenarios[0];
     let campaign = args.selection.campaign(&scenarios);
@@ -68,7 +70,7 @@ pub fn pick(args: &PickArgs, registry: &Registry) -> Result<Exit, UsageError> {
     }
     campaign.check().map_err(wrong)?;
     let stop = interrupt::listen();
-    let _folder = Folder::of_report(&args.out)?;
+    let _folder = Folder::of_results(&args.out, &Writes::of(ResultKind::Report, &scenarios))?;
     let mut output = Output::default();
     if args.format == Format::Human {
         output.print(&describe(scenario, &campaign));
@@ -105,7 +107,11 @@ pub fn pick(args: &PickArgs, registry: &Registry) -> Result<Exit, UsageError> {
             break;
         }
     }
+    let is_whole = !stop.load(Ordering::Relaxed) && real.errors().is_empty();
+    let decision =
+        decision(&ranking, if is_whole { Completeness::Whole } else { Completeness::Cut });
     if !outcome.records.is_empty() {
+        report.own_decision = Some(decision);
         report.plan(campaign.runs());
         report.axes = axes(&requirements);
         add_timelines(&mut report, &blocks, campaign.jobs);
@@ -136,7 +142,7 @@ pub fn pick(args: &PickArgs, registry: &Registry) -> Result<Exit, UsageError> {
             Format::Json => format!("{}\n", json(&ranking, &requirements)),
         },
     );
-    Ok(output.exit(exit(&ranking)))
+    Ok(output.exit(decision.into()))
 }
 
 /// Removes the expectations that runs break. They make a scenario a test of a known weakness, and
@@ -167,8 +173,10 @@ fn check_size(campaign: &Campaign, seeds: &Range<u64>, count: u64) -> Result<(),
 
 fn run(campaign: &Campaign, real: &RealRuns, stop: &AtomicBool) -> Outcome {
     let bar = progress::bar(campaign.runs());
-    let outcome = campaign.run_with(Some(real), &|_| bar.inc(1), stop);
+    let mut outcome = campaign.run_with(Some(real), &|_| bar.inc(1), stop);
     bar.finish_and_clear();
+    // The required guarantee decides whether a candidate may lose data.
+    outcome.accept_losses(&campaign.blocks(), |_, _| true);
     outcome
 }
 
@@ -188,14 +196,16 @@ fn axes(requirements: &Requirements) -> Axes {
     Axes { x: limited.map(Measure::Quantity), y: Some(Measure::Quantity(requirements.least)) }
 }
 
-fn exit(ranking: &Ranking) -> Exit {
-    if ranking.pick().is_some() {
-        Exit::Held
+/// The result of `pick` is its choice, however the other candidates stand.
+fn decision(ranking: &Ranking, completeness: Completeness) -> PassDecision {
+    let standing = if ranking.pick().is_some() {
+        Standing::Held
     } else if ranking.nearest_miss().is_some() && ranking.undecided().next().is_none() {
-        Exit::Broken
+        Standing::Broken
     } else {
-        Exit::Inconclusive
-    }
+        Standing::Inconclusive
+    };
+    decide(completeness, [standing])
 }
 
 /// Every candidate with its numbers on the first seeds, and its result.

@@ -6,6 +6,7 @@ use super::archive;
 use super::args::{Format, ReplayArgs};
 use super::charges;
 use super::choose::choose;
+use super::conclusion::conclude;
 use super::debug_log::with_debug_log;
 use super::engines;
 use super::exit::Exit;
@@ -22,6 +23,7 @@ use aftermath_runner::dataflow::stepping::PlacedCase;
 use aftermath_runner::dataflow::subject::StrategySubject;
 use aftermath_runner::explore::campaign::{Disagreement, require_world};
 use aftermath_runner::explore::real_runs::RealRuns;
+use aftermath_runner::judge::judgement::Expected;
 use aftermath_runner::judge::record::RunId;
 use aftermath_runner::judge::status::mark_different;
 use aftermath_runner::subject::Subject;
@@ -33,6 +35,7 @@ use aftermath_runner::subject::service::ServiceSubject;
 use aftermath_core::cluster::MERGED_LOG;
 use aftermath_core::seed::Seed;
 use aftermath_record::record::{Record, RunIdentity, Status};
+use aftermath_record::success::{Completeness, Standing, decide};
 use aftermath_record::timeline::Timeline;
 use aftermath_record::words::seconds;
 use aftermath_reports::figures;
@@ -186,7 +189,7 @@ fn strategy(
     if let Some(difference) = differs.or_else(|| reference.difference.clone()) {
         return Ok(disagree(&Disagreement { replay: record.replay, difference }, 1));
     }
-    Ok(output.exit(exit(&record)))
+    Ok(output.exit(exit(case.into(), &record)))
 }
 
 fn stderr_has_colour() -> bool {
@@ -202,14 +205,15 @@ fn service(args: &ReplayArgs, subject: &ServiceSubject, id: RunId) -> Result<Exi
         draw(file, &told.record.run, &told.timeline)?;
     }
     let events = args.trace.as_ref().map(|_| told.trace);
-    Ok(print(args, &told.record, &told.timeline, events).exit(exit(&told.record)))
+    Ok(print(args, &told.record, &told.timeline, events)
+        .exit(exit(subject.case.into(), &told.record)))
 }
 
 /// The same for a run under a workload. A run in real time gets the same faults, but may end
 /// differently.
 fn workload(args: &ReplayArgs, subject: &RecordedSubject, id: RunId) -> Result<Exit, UsageError> {
     let made = make_run(args, subject, id)?;
-    let exit = exit(&made.run.record);
+    let exit = exit(subject.case.into(), &made.run.record);
     let has_repeated = made.run.result.as_ref().is_ok_and(|run| run.usage.is_repeated);
     if args.charges.is_some() && !has_repeated {
         complain(charges::NOT_REPEATED);
@@ -294,13 +298,19 @@ fn print(
     output
 }
 
-/// The exit code of one run.
-fn exit(record: &Record) -> Exit {
-    match record.status {
-        Status::Held | Status::NotCovered => Exit::Held,
-        Status::Inconclusive => Exit::Inconclusive,
-        Status::Broken => Exit::Broken,
-    }
+/// The exit code of one run of a case. A broken run fails even if its case expects that, because the
+/// user replays it to see it fail.
+fn exit(case: AnyCase, record: &Record) -> Exit {
+    let expected = Expected::of(case);
+    let is_expected = expected.status == Some(record.status)
+        || record.has_met_expectation()
+        || record.has_loss_to_accept();
+    let standing = match record.status {
+        _ if expected.rejects_loss(record) => Standing::UnacceptedLoss,
+        Status::NotCovered if is_expected => Standing::Held,
+        status => status.into(),
+    };
+    conclude(decide(Completeness::Whole, [standing]))
 }
 
 /// Writes the space-time diagram of a run.

@@ -5,14 +5,14 @@ use super::exit::Exit;
 use super::folder::Folder;
 use super::output::{Output, UsageError, complain, disagree, harmless, screen, wrong};
 use crate::records::{
-    MergedRecords, MergedSummary, copy_run_folder, record_files, without_campaign,
+    MergedRecords, MergedSummary, copy_run_folder, is_of_one_run, record_files, without_campaign,
 };
-use aftermath_record::record::{CaseResult, Status};
+use aftermath_record::success::{Completeness, NoPass, decide};
 use aftermath_record::summary::Row;
 use aftermath_reports::write;
 use aftermath_reports::write::RECORDS;
 use aftermath_runner::explore::campaign::Disagreement;
-use aftermath_terminal::{cells, table};
+use aftermath_terminal::table;
 use std::path::{Path, PathBuf};
 
 /// The folder of the report. In that of a file that it reads the records would be replaced, which
@@ -22,12 +22,11 @@ fn folder(files: &[PathBuf], out: &Path) -> Result<Folder, UsageError> {
     let written = place(&out.join(RECORDS));
     let own = |path: &&PathBuf| written.is_some() && place(path) == written;
     match files.iter().find(own) {
-        Some(_) if files.len() == 1 => Folder::make(out),
-        Some(read) => Err(wrong(format!(
+        Some(read) if files.len() > 1 => Err(wrong(format!(
             "{} is an input file, and its records would be overwritten; choose another --out",
             read.display()
         ))),
-        None => Folder::of_report(out),
+        own => Folder::of_report(out, own.is_some()),
     }
 }
 
@@ -57,6 +56,11 @@ fn write_report(files: &[PathBuf], args: &ReportArgs) -> Result<Exit, UsageError
     let mut summary = summary.map_err(wrong)?;
     args.axes.apply(&mut summary.report);
     summary.report.requires_all_runs = args.strict;
+    // Only a command that did not finish leaves its records in the folders of its runs alone.
+    if files.iter().any(|file| is_of_one_run(file)) {
+        let decision = decide(Completeness::Unfinished, summary.report.standings());
+        summary.report.own_decision = Some(decision);
+    }
     if unlinked > 0 {
         complain(&format!(
             "warning: the report does not link the history and logs of {unlinked} of {} runs: \
@@ -82,34 +86,24 @@ fn strict_exit(summary: &MergedSummary) -> Exit {
         return disagree(&first, summary.disagreements);
     }
     let report = &summary.report;
-    // The records of a sweep say which of its runs a baseline has accepted.
-    let status_of_sweep = |row: &Row| Some(row.step_table()?.outcome_beyond_baseline().status());
-    let status_of = |case: &CaseResult| {
-        let rows = report.rows.iter().filter(|row| row.is_of(case));
-        rows.map(|row| status_of_sweep(row).unwrap_or(case.status)).max().unwrap_or(case.status)
-    };
-    let has_case = |status| report.cases.iter().any(|case| status_of(case) == status);
-    let is_unjudged = |row: &&Row| report.case_of(row).is_none();
-    let unjudged = || report.rows.iter().filter(is_unjudged);
-    // A campaign's plan says which runs are expected to be broken. Other records do not.
-    let is_broken = |row: &Row| {
-        status_of_sweep(row).unwrap_or(row.status) == Status::Broken && !summary.is_planned(row)
-    };
-    let has_runs = |case: &CaseResult| report.rows.iter().any(|row| row.is_of(case));
-    let (exit, reason) = if has_case(Status::Broken)
-        || !summary.failures.is_empty()
-        || unjudged().any(is_broken)
-    {
-        (Exit::Broken, "a guarantee or an expectation is broken")
-    } else if cells::missing(report).is_some() || !report.cases.iter().all(has_runs) {
-        (Exit::Inconclusive, "runs are missing; finish every part, and name all their records")
-    } else if unjudged().next().is_some() {
-        (Exit::Inconclusive, "runs may be missing; keep cases.jsonl beside the records of `run`")
-    } else if has_case(Status::Inconclusive) {
-        (Exit::Inconclusive, "a case is inconclusive")
-    } else {
-        return Exit::Held;
-    };
-    complain(&format!("failed: {reason}\n"));
-    exit
+    let decision = report.decide();
+    if let Err(why) = decision {
+        let is_unjudged = |row: &Row| report.case_of(row).is_none();
+        let has_open_loss = |row: &Row| {
+            row.losses_to_accept > 0 && report.case_of(row).is_some_and(|case| !case.accepts_loss)
+        };
+        let advice = match why {
+            NoPass::Cut => "; finish every part, and name all their records",
+            NoPass::Unfinished => "; run it again, and a sweep resumes",
+            NoPass::Inconclusive if report.rows.iter().any(is_unjudged) => {
+                ", and runs may be missing; keep cases.jsonl beside the records of `run`"
+            }
+            NoPass::Inconclusive if report.rows.iter().any(has_open_loss) => {
+                ": it lost data, and its records do not say whether that is accepted; run it again"
+            }
+            _ => "",
+        };
+        complain(&format!("failed: {why}{advice}\n"));
+    }
+    decision.into()
 }

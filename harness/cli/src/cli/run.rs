@@ -1,17 +1,19 @@
 //! `aftermath run`.
 
 use super::args::{Format, RunArgs};
+use super::conclusion::conclude;
 use super::exit::Exit;
-use super::folder::Folder;
+use super::folder::{Folder, Writes};
 use super::output::{Output, UsageError, check_real_runs, complain, disagree, screen, wrong};
-use super::selection::{NO_CASE, describe, keep_cases, known, set_demand, set_mode};
+use super::selection::{
+    NO_CASE, describe, keep_cases, known, require_matches, set_demand, set_mode,
+};
 use super::{engines, interrupt, progress, self_test};
 use aftermath_core::Registry;
 use aftermath_record::evidence::Unproven;
 use aftermath_record::files::records_jsonl;
-use aftermath_record::record::{CaseResult, Status};
 use aftermath_record::summary::Report;
-use aftermath_reports::write;
+use aftermath_reports::write::{self, ResultKind};
 use aftermath_runner::explore::campaign::KEPT_MAX;
 use aftermath_runner::explore::real_runs::RealRuns;
 use aftermath_runner::explore::timelines::{add_recorded, timelines};
@@ -31,6 +33,7 @@ pub fn run(args: &RunArgs, registry: &Registry) -> Result<Exit, UsageError> {
     keep_cases(&mut scenarios, &args.cases.names)?;
     set_demand(&mut scenarios, &args.demand);
     known(&args.selection.strategies.names, &scenarios, registry)?;
+    require_matches(&scenarios, &args.cases.names, &args.selection.strategies.names)?;
     if args.self_test {
         return self_test::run(&scenarios);
     }
@@ -48,7 +51,7 @@ pub fn run(args: &RunArgs, registry: &Registry) -> Result<Exit, UsageError> {
     campaign.check().map_err(wrong)?;
     // Ctrl-C must find a handler once the folder exists.
     let stop = interrupt::listen();
-    let _folder = Folder::of_report(&args.out)?;
+    let _folder = Folder::of_results(&args.out, &Writes::of(ResultKind::Report, &scenarios))?;
     let human = args.format == Format::Human;
     let mut output = Output::default();
     if human {
@@ -73,6 +76,7 @@ pub fn run(args: &RunArgs, registry: &Registry) -> Result<Exit, UsageError> {
     }
     let mut report = Report::of(&outcome.records, &outcome.cases);
     report.plan(runs);
+    report.requires_all_runs = true;
     args.axes.apply(&mut report);
     // A run that was ended at a limit would take as long again, for a picture of no verdict.
     let stopped = outcome.records.iter().filter(|record| record.unproven == Some(Unproven::Failed));
@@ -111,17 +115,5 @@ pub fn run(args: &RunArgs, registry: &Registry) -> Result<Exit, UsageError> {
         return Ok(Exit::Interrupted);
     }
     check_real_runs(&real)?;
-    Ok(output.exit(verdict(&outcome.cases)))
-}
-
-/// Broken over inconclusive over held. A case whose runs are broken as it expects is not broken.
-pub fn verdict(cases: &[CaseResult]) -> Exit {
-    let any = |status| cases.iter().any(|case| case.status == status);
-    if any(Status::Broken) {
-        Exit::Broken
-    } else if any(Status::Inconclusive) {
-        Exit::Inconclusive
-    } else {
-        Exit::Held
-    }
+    Ok(output.exit(conclude(report.decide())))
 }

@@ -3,16 +3,16 @@
 use super::args::{Format, SearchArgs};
 use super::choose::one_case;
 use super::exit::Exit;
-use super::folder::Folder;
+use super::folder::{Folder, Writes};
 use super::interrupt;
 use super::output::{Output, UsageError, complain, disagree, harmless, screen, wrong};
-use super::selection::{known, set_mode};
+use super::selection::{known, require_matches, set_mode};
 use crate::search::{Curve, Found, Search, Seen, Until};
 use aftermath_core::Registry;
 use aftermath_record::measure::bare_share_warning;
 use aftermath_record::words::shown_case;
 use aftermath_reports::search::{self as reported, Unit, Value, jsonl, table};
-use aftermath_reports::write::write_search;
+use aftermath_reports::write::{ResultKind, write_search};
 use aftermath_scenario::parameter::Amount;
 use std::mem::discriminant;
 
@@ -28,6 +28,9 @@ pub fn search(args: &SearchArgs, registry: &Registry) -> Result<Exit, UsageError
         (Some(scenario), Some(name)) => Some(one_case(scenario, name)?),
         _ => args.case.clone(),
     };
+    if scenario.is_some() {
+        require_matches(scenario.as_slice(), case.as_slice(), &selection.strategies.names)?;
+    }
     if discriminant(&args.from) != discriminant(&args.to) || args.from.units() >= args.to.units() {
         return Err(wrong(format!(
             "--from {} and --to {} must be of the same kind, and --to must be larger",
@@ -59,7 +62,8 @@ pub fn search(args: &SearchArgs, registry: &Registry) -> Result<Exit, UsageError
         complain(&scenario.warning_lines());
     }
     let stop = interrupt::listen();
-    let _folder = Folder::make(&args.out)?;
+    let _folder =
+        Folder::of_results(&args.out, &Writes::of(ResultKind::Search, scenario.as_slice()))?;
     let Found { curves, interrupted, disagreements } = search
         .run_demanding(args.demand.guarantee, stop)
         .map_err(|error| wrong(harmless(&error.to_string())))?;

@@ -275,6 +275,47 @@ pub fn known(
     Err(wrong(format!("there is no {noun} `{unknown}`;{near}{several} there are: {known}")))
 }
 
+/// Rejects a `--case` or `--strategy` that selects no run beside others that do. The result would
+/// pass without something that was asked for.
+pub fn require_matches(
+    scenarios: &[Scenario],
+    cases: &[String],
+    strategies: &[String],
+) -> Result<(), UsageError> {
+    let has_match = |cases: &[String], strategies: &[String]| {
+        let filter = CaseFilter::new(scenarios, cases)?;
+        let mut all = scenarios.iter().flat_map(Scenario::every_case);
+        Ok(all.any(|case| {
+            filter.selects(case.name())
+                && (strategies.is_empty() || strategies.iter().any(|name| case.uses(name)))
+        }))
+    };
+    // If nothing at all is selected, the command says that nothing ran.
+    if !has_match(cases, strategies)? {
+        return Ok(());
+    }
+    let noun = label_noun(scenarios);
+    for name in strategies {
+        if !has_match(cases, std::slice::from_ref(name))? {
+            return Err(wrong(format!(
+                "--{noun} {} selects no run, since no selected case lists it; add it to the \
+                 scenario, or omit the option",
+                quote(name)
+            )));
+        }
+    }
+    for name in cases {
+        if !has_match(std::slice::from_ref(name), strategies)? {
+            return Err(wrong(format!(
+                "--case {} selects no run, since it lists no selected {noun}; select one of its own, \
+                 or omit the option",
+                quote(name)
+            )));
+        }
+    }
+    Ok(())
+}
+
 pub const NO_CASE: &str = "nothing ran: no case matches the selection; --strategy and \
     --variant select among the scenario's `strategies` or `service.variants`, so add yours there\n";
 

@@ -3,6 +3,7 @@
 use super::exit::Exit;
 use super::output::{Output, UsageError, wrong};
 use aftermath_core::cluster::{Blindness, Control};
+use aftermath_record::success::{Completeness, NoPass, Standing, decide};
 use aftermath_record::words::clean;
 use aftermath_record::words::shown_case;
 use aftermath_runner::judge::record::RunId;
@@ -21,7 +22,7 @@ pub fn run(scenarios: &[Scenario]) -> Result<Exit, UsageError> {
         )));
     }
     let mut output = Output::default();
-    let mut exit = Exit::Held;
+    let mut standings = Vec::new();
     for scenario in scenarios {
         let mut tested: Vec<&ServiceCase> = Vec::new();
         for case in &scenario.services {
@@ -37,25 +38,27 @@ pub fn run(scenarios: &[Scenario]) -> Result<Exit, UsageError> {
                 wrong(format!("{}: case \"{}\" could not be run: {why}", scenario.path, case.name))
             })?;
             for Control { blindness, text } in controls {
-                let sign = match blindness {
-                    None => '=',
-                    Some(Blindness::Reported) => '○',
-                    Some(Blindness::Misleading) => '?',
+                let (sign, standing) = match blindness {
+                    None => ('=', Standing::Held),
+                    Some(Blindness::Reported) => ('○', Standing::Neutral),
+                    Some(Blindness::Misleading) => ('?', Standing::Inconclusive),
                 };
                 output.print(&format!("  {sign} {text}\n"));
-                if blindness == Some(Blindness::Misleading) {
-                    exit = Exit::Inconclusive;
-                }
+                standings.push(standing);
             }
         }
     }
-    output.print(match exit {
-        Exit::Held => "\nself-test passed\n",
-        _ => {
+    let decision = decide(Completeness::Whole, standings);
+    output.print(match decision {
+        Ok(_) => "\nself-test passed\n",
+        Err(NoPass::Untested | NoPass::NothingHeld) => {
+            "\nself-test inconclusive: no control has shown that a failure would be noticed\n"
+        }
+        Err(_) => {
             "\nself-test inconclusive: a run may hold although the system fails in a way marked ?\n"
         }
     });
-    Ok(output.exit(exit))
+    Ok(output.exit(decision.into()))
 }
 
 fn is_same_recipe(one: &ServiceCase, other: &ServiceCase) -> bool {

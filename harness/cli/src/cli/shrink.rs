@@ -13,13 +13,19 @@ use aftermath_core::hosts::Feature;
 use aftermath_record::files::write_whole;
 use aftermath_record::words::{plural, seconds, time};
 use aftermath_runner::judge::record::RunId;
+use aftermath_runner::shrink::ADVICE;
 use aftermath_runner::shrink::cluster::{self, Change, Improvement};
 use aftermath_scenario::config::{AnyCase, Scenario};
 use aftermath_systems::options::readable_duration;
 use aftermath_terminal::explain::explain;
 use std::fmt::Write;
+use std::fs::File;
+use std::io::{BufRead, BufReader, Read};
 use std::path::{Path, PathBuf};
 use std::sync::atomic::Ordering;
+
+/// The first line of a scenario that is written while the shrinking goes on.
+const UNFINISHED: &str = "# Shrinking has not finished. This is its result so far.";
 
 /// Shrinks one run, and writes the smallest scenario.
 pub fn shrink(args: &ShrinkArgs, registry: &Registry, version: &str) -> Result<Exit, UsageError> {
@@ -50,6 +56,11 @@ pub fn shrink(args: &ShrinkArgs, registry: &Registry, version: &str) -> Result<E
     if path.canonicalize().is_ok_and(|out| args.run.scenario.canonicalize().is_ok_and(|s| s == out))
     {
         return Err(wrong(format!("{shown} is the scenario itself; choose another --out")));
+    }
+    if is_of_the_user(&path) {
+        return Err(wrong(format!(
+            "{shown} exists, and `shrink` did not write it; choose another --out, or move the file"
+        )));
     }
     let _folder = Folder::of_file(&path)?;
     let stop = interrupt::listen();
@@ -113,12 +124,25 @@ fn save(smaller: &Improvement, path: &Path) -> String {
     );
     // A device such as /dev/stdout would get one scenario after the other.
     let is_device = path.symlink_metadata().is_ok_and(|there| !there.is_file());
-    let text =
-        format!("# Shrinking has not finished. This is its result so far.\n\n{}", smaller.text);
+    let text = format!("{UNFINISHED}\n\n{}", smaller.text);
     if !is_device && let Err(error) = write_whole(path, &text) {
         let _ = write!(line, "; cannot write {}: {error}", path.display());
     }
     line + "\n"
+}
+
+/// Whether a file has content that `shrink` has not written. Its own files begin with comments that
+/// tell them from others.
+fn is_of_the_user(path: &Path) -> bool {
+    /// The comments of a shrunk scenario are shorter.
+    const BYTES_MAX: u64 = 1 << 20;
+    if !path.metadata().is_ok_and(|there| there.is_file() && there.len() > 0) {
+        return false;
+    }
+    let Ok(file) = File::open(path) else { return true };
+    let lines = BufReader::new(file.take(BYTES_MAX)).lines().map_while(Result::ok);
+    let mut comments = lines.take_while(|line| line.starts_with('#'));
+    !comments.any(|line| line == UNFINISHED || line.starts_with(&format!("# {ADVICE}")))
 }
 
 /// The scenario's name, in the current folder.

@@ -7,7 +7,8 @@ use super::plan::{CampaignPlan, RunNumbers};
 use super::programs::{Programs, hash_of};
 use aftermath_record::files::{records_jsonl, torn_of, versioned_jsonl, write_whole};
 use aftermath_record::load;
-use aftermath_reports::write::{RECORDS, is_file_of_report};
+use aftermath_reports::own_files::{LIST, OwnFiles};
+use aftermath_reports::write::{RECORDS, ResultKind};
 use aftermath_runner::explore::campaign::Unit;
 use aftermath_runner::subject::JudgedRun;
 use fd_lock::RwLock;
@@ -128,6 +129,7 @@ impl CampaignFolder {
         }
         remove_torn(dir).map_err(&failed)?;
         if !records.exists() {
+            OwnFiles::read(dir)?.claim(&[RECORDS])?;
             write_whole(&records, "").map_err(&failed)?;
         }
         let options = OpenOptions::new().read(true).append(true).open(&records);
@@ -260,7 +262,7 @@ fn remove_torn(dir: &Path) -> io::Result<()> {
 }
 
 fn is_torn(name: &str) -> bool {
-    torn_of(name).is_some_and(is_file_of_report)
+    torn_of(name).is_some_and(|name| name == LIST || ResultKind::Report.has_file(name))
 }
 
 /// Cuts off everything behind the last end of a line.

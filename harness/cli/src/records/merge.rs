@@ -9,6 +9,8 @@ use super::plan::{CampaignPlan, RunNumbers};
 use aftermath_core::hash::TraceHash;
 use aftermath_record::load::{self, LineError};
 use aftermath_record::record::{CaseName, CaseResult, OBSERVED, Record, RunIdentity};
+use aftermath_record::success::Standing;
+use aftermath_record::summary::standing::of_verdicts;
 use aftermath_record::summary::{Report, Row, Summary};
 use aftermath_record::timeline::TracedRun;
 use aftermath_reports::write::TIMELINES;
@@ -50,15 +52,8 @@ pub struct MergedSummary {
     pub first_disagreement: Option<String>,
     /// The runs that figures may show once all shards of their campaign are joined.
     pub candidates: Vec<RunIdentity>,
-    /// The cases of campaigns.
-    planned_cases: BTreeSet<CaseName>,
-}
-
-impl MergedSummary {
-    /// Whether a campaign planned the case of this row.
-    pub fn is_planned(&self, row: &Row) -> bool {
-        self.planned_cases.contains(&name_of(row))
-    }
+    /// How each unfinished case of a campaign stands if it gets no further run.
+    pub final_standings: BTreeMap<CaseName, Standing>,
 }
 
 /// Two records with the same identity are of the same run, in any world.
@@ -264,20 +259,36 @@ impl MergedRecords {
         let mut missing = 0;
         let mut incomplete = self.incomplete.clone();
         let planned = RunNumbers::planned(&self.plans);
-        for (((scenario, case), verdict), planned) in cases.iter().zip(&verdicts).zip(planned) {
+        let mut so_far = BTreeMap::new();
+        for (((scenario, case), verdict), planned) in cases.iter().zip(verdicts).zip(planned) {
             missing += planned - verdict.runs();
+            let name = scenario.name_of(case);
             // A case that is not finished gets no verdict.
             if verdict.runs() == planned {
-                results.push(verdict.result(&case.expected, scenario.name_of(case)));
+                results.push(verdict.result(&case.expected, name));
             } else {
-                incomplete.insert(scenario.name_of(case));
+                incomplete.insert(name.clone());
+                let is_in_doubt = verdict.is_in_doubt();
+                so_far.insert(
+                    name.clone(),
+                    (verdict.result_so_far(&case.expected, name), is_in_doubt),
+                );
             }
         }
         results.extend(self.cases.iter().cloned());
         let planned = (missing > 0).then_some(self.runs.len() as u64 + missing);
         let mut report = summary.finish(results, planned);
+        let mut final_standings = BTreeMap::new();
         for row in &mut report.rows {
             row.set_lacks_runs(incomplete.contains(&name_of(row)));
+            if let Some((verdict, is_in_doubt)) = so_far.get(&name_of(row))
+                && let Some(standing) = of_verdicts(row, &[verdict])
+            {
+                // The runs of other shards may make up for runs that merely tested nothing.
+                let is_idle = standing == Standing::Inconclusive && !is_in_doubt;
+                row.standing_so_far = Some(if is_idle { Standing::Neutral } else { standing });
+                final_standings.insert(name_of(row), standing);
+            }
         }
         report.timelines.clone_from(&self.timelines);
         if missing == 0 {
@@ -285,14 +296,13 @@ impl MergedRecords {
         }
         let failures = failures.groups;
         let candidates = candidates.runs;
-        let planned_cases = cases.iter().map(|(scenario, case)| scenario.name_of(case)).collect();
         Ok(MergedSummary {
             report,
             failures,
             disagreements,
             first_disagreement,
             candidates,
-            planned_cases,
+            final_standings,
         })
     }
 

@@ -19,8 +19,9 @@ pub use merge::{MergedRecords, MergedSummary};
 pub use pictured::pictured_runs;
 pub use plan::CampaignPlan;
 pub use programs::{Programs, named_programs};
-pub use run_folders::{copy_run_folder, record_files};
+pub use run_folders::{copy_run_folder, is_of_one_run, record_files, withdraw_run_records};
 
+use aftermath_record::files::WriteError;
 use aftermath_record::load::LoadError;
 use std::fmt;
 use std::io;
@@ -32,6 +33,9 @@ pub enum RecordsError {
     /// A line or a file cannot be read.
     #[error(transparent)]
     Load(#[from] LoadError),
+    /// A file of the user is in the way, or the list of our own cannot be written.
+    #[error(transparent)]
+    OwnFiles(#[from] WriteError),
     #[error("cannot write to {}: {error}", path.display())]
     Write { path: PathBuf, error: io::Error },
     #[error("another process is using {}; wait for it, or choose another --out", .0.display())]

@@ -4,12 +4,11 @@
 use super::RecordsError;
 use aftermath_record::load::read_records;
 use aftermath_record::record::Record;
+use aftermath_reports::own_files::{OwnFiles, RUNS};
 use aftermath_reports::write::RECORDS;
 use std::fs;
 use std::io;
 use std::path::{Component, Path, PathBuf};
-
-const RUNS: &str = "runs";
 
 /// The file that is written last into the folder of a run.
 const RECORD: &str = "record.json";
@@ -41,6 +40,25 @@ pub fn record_files(path: &Path) -> Result<Vec<PathBuf>, RecordsError> {
     Ok(files)
 }
 
+/// Whether a file has the record of a single run, and not the result of a command.
+pub fn is_of_one_run(file: &Path) -> bool {
+    file.ends_with(RECORD)
+}
+
+/// Removes the record from the folder of each run, so that no report takes it for one of the next
+/// command. Its other files stay, and a sweep that resumes writes the record again.
+///
+/// # Errors
+/// When a record cannot be removed.
+pub fn withdraw_run_records(out: &Path, own: &OwnFiles) -> Result<(), RecordsError> {
+    let runs = out.join(RUNS);
+    let mut files = Vec::new();
+    if own.has(RUNS) && is_real_folder(&runs) {
+        find_records(&runs, &mut files).map_err(RecordsError::write(&runs))?;
+    }
+    files.iter().try_for_each(|file| fs::remove_file(file).map_err(RecordsError::write(file)))
+}
+
 fn find_records(folder: &Path, files: &mut Vec<PathBuf>) -> io::Result<()> {
     let mut entries = fs::read_dir(folder)?.collect::<io::Result<Vec<_>>>()?;
     // Seed 2 comes before seed 10.
@@ -63,7 +81,7 @@ fn find_records(folder: &Path, files: &mut Vec<PathBuf>) -> io::Result<()> {
 /// Returns whether `out` now has the folder of this run, or the record names none.
 ///
 /// # Errors
-/// When the copy cannot be written.
+/// When the copy cannot be written, or `out` has a folder `runs` of the user.
 pub fn copy_run_folder(file: &Path, record: &Record, out: &Path) -> Result<bool, RecordsError> {
     let Some(folder) = record.history.as_ref().and_then(|history| history.folder.as_ref()) else {
         return Ok(true);
@@ -82,6 +100,7 @@ pub fn copy_run_folder(file: &Path, record: &Record, out: &Path) -> Result<bool,
         beside => beside.and_then(|beside| below(beside, folder)),
     };
     let Some(source) = source.filter(|source| has_run(source, record)) else { return Ok(false) };
+    OwnFiles::read(out)?.claim(&[RUNS])?;
     copy_files(&source, &target).map_err(RecordsError::write(&target))?;
     Ok(true)
 }

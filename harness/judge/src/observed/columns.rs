@@ -13,6 +13,8 @@ pub struct Request<'a> {
     pub id: &'a [String],
     /// None: `value`, if the expected file has it.
     pub value: &'a [String],
+    /// The columns that may differ; `*` stands for all that are not compared.
+    pub ignore: &'a [String],
     /// Gives the order of outputs; by default `time`, if there is one.
     pub time: Option<&'a str>,
     /// The names of all columns of the expected and of the observed file, if it has no header.
@@ -39,14 +41,16 @@ pub struct Columns {
     pub id: Vec<Column>,
     pub value: Vec<Column>,
     pub time: Column,
-    /// The other columns that both files have, if there may be no value to compare.
+    /// The columns of the expected file that are neither compared nor ignored, sorted.
     pub others: Vec<String>,
+    /// Whether columns that appear only in later rows or files are listed.
+    pub lists_later_columns: bool,
     /// Whether values are not compared because the first expected file has no column `value`.
     lacks_value: bool,
 }
 
 /// So many of the other columns are looked at.
-pub const OTHERS_MAX: usize = 1_000;
+const OTHERS_MAX: usize = 1_000;
 
 /// The names of a column in both files.
 fn sides(name: &str) -> [&str; 2] {
@@ -87,11 +91,11 @@ impl<'a> Request<'a> {
         let default = Vec::from_iter(may_have_value.then(|| "value".to_string()));
         let value = if self.value.is_empty() { &default[..] } else { self.value };
         let time = self.time.unwrap_or("time");
-        let others = if !has_value && let Some(expected) = expected {
-            self.shared(&expected.head, observed.map_or(&expected.head, |table| &table.head), time)
-        } else {
-            Vec::new()
-        };
+        let others = expected.map_or_else(Vec::new, |expected| {
+            let names = BTreeSet::from_iter(expected.head.all());
+            let others = names.into_iter().filter(|name| self.is_other(name));
+            others.take(OTHERS_MAX).map(str::to_string).collect()
+        });
         let all = [0, 1].map(|side| {
             let column = |option: &str, name: &str, is_required: bool| Column {
                 name: sides(name)[side].to_string(),
@@ -111,6 +115,7 @@ impl<'a> Request<'a> {
                 value: value.iter().map(|name| column("--value", name, needs_value)).collect(),
                 time: column("--time", time, needs_time),
                 others: others.clone(),
+                lists_later_columns: side == 0 && !self.ignores_all(),
                 lacks_value: side == 0 && !may_have_value,
             }
         });
@@ -121,12 +126,24 @@ impl<'a> Request<'a> {
         Ok(all)
     }
 
-    fn shared(&self, expected: &Head, observed: &Head, time: &str) -> Vec<String> {
-        let used = self.id.iter().map(String::as_str).chain([time]).flat_map(sides);
-        let used: Vec<&str> = used.chain([""]).collect();
-        let [expected, observed] = [expected, observed].map(|head| BTreeSet::from_iter(head.all()));
-        let shared = expected.intersection(&observed).filter(|name| !used.contains(name));
-        shared.take(OTHERS_MAX).map(|name| name.to_string()).collect()
+    fn ignores_all(&self) -> bool {
+        self.ignore.iter().any(|name| name == "*")
+    }
+
+    /// Whether a column of the expected file is neither used nor ignored. Databases change the case of
+    /// headers, so that does not matter in a name that the user gives.
+    pub(super) fn is_other(&self, column: &str) -> bool {
+        let is_default =
+            column == "value" && self.value.is_empty() || column == "time" && self.time.is_none();
+        let named = self.id.iter().chain(self.value).map(String::as_str).chain(self.time);
+        // If the files keep a used value at different paths, the JSON around it cannot be equal.
+        let is_below = |path: &str| path.strip_prefix(column).is_some_and(|it| it.starts_with('.'));
+        let is_used = named.map(sides).any(|[here, there]| {
+            here.eq_ignore_ascii_case(column) || is_below(here) && here != there
+        });
+        let is_ignored =
+            self.ignores_all() || self.ignore.iter().any(|name| name.eq_ignore_ascii_case(column));
+        !(column.is_empty() || is_default || is_used || is_ignored)
     }
 }
 

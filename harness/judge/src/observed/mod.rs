@@ -26,8 +26,12 @@ use crate::ledger::{WITNESSES_MAX, broken_sums};
 use crate::record::{Measurements, RunDescription, build};
 use crate::signature::broken_properties;
 use crate::status::{Evidence, Findings};
-use aftermath_record::difference::Difference;
-use aftermath_record::record::{Claimed, Counts, Guarantee, OBSERVED, Record, ValueClass, Witness};
+use aftermath_record::difference::{Difference, ONLY_IDS};
+use aftermath_record::record::{
+    Claimed, Counts, Guarantee, OBSERVED, Record, Status, ValueClass, Witness,
+};
+use aftermath_record::success::Standing;
+use aftermath_record::words::capital;
 use aftermath_tables::diagnostic::{Diagnostic, whole};
 use aftermath_tables::files;
 use budget::Budget;
@@ -42,10 +46,27 @@ pub struct Comparison {
     pub record: Record,
     /// How many expected outputs have duplicates.
     pub duplicated: u64,
+    /// Whether a column that is neither compared nor ignored differs, or could not be checked.
+    has_doubtful_columns: bool,
     differences: Differences,
 }
 
 impl Comparison {
+    /// How the comparison stands. Without a guarantee that allows a difference, none is accepted.
+    pub fn standing(&self) -> Standing {
+        let Record { status, observed, .. } = &self.record;
+        match status {
+            Status::NotCovered
+                if observed.gap || observed.duplicates || observed.value != ValueClass::Same =>
+            {
+                Standing::Broken
+            }
+            Status::NotCovered if self.has_doubtful_columns => Standing::Inconclusive,
+            Status::NotCovered => Standing::Held,
+            status => (*status).into(),
+        }
+    }
+
     /// Visits all differences; the record names the first few.
     ///
     /// # Errors
@@ -87,24 +108,27 @@ pub fn compare(request: &Request, claim: Option<Guarantee>) -> Result<Comparison
         let file = request.expected.display().to_string();
         return Err(Diagnostic { help, ..whole(&file, "the file has no outputs") });
     }
-    // Without values to compare, the other columns tell the user which of them differ.
     let only_ids = !expected.has_values;
     let mut pairing = Pairing::new(texts);
     let observed = observed.map_or_else(open_observed, Ok)?;
     if only_ids {
         came.value.clear();
-        others.index(&pairing.classes);
-        observed.first.iter().for_each(|table| others.restrict(table.head.all()));
-    } else {
-        came.others.clear();
     }
+    others.index(&pairing.classes);
     let observed = observed.read(&came, &mut budget, &mut |batch| {
         let bytes = pairing.add(&batch.texts);
         others.compare(&batch.others, pairing.last(batch.texts.len()));
         bytes
     })?;
-    let mut warnings = Vec::from_iter(only_ids.then(|| others.warning()));
+    let all_others = expected.all_columns.iter().filter(|name| request.is_other(name));
+    let doubts = others.doubts(all_others.map(String::as_str));
     drop(others);
+    let mut warnings = Vec::new();
+    if only_ids {
+        warnings.push(format!(
+            "{ONLY_IDS}, since there is no column `value`; name others with --value."
+        ));
+    }
     warnings.extend(expected.titles.or(observed.titles));
     warnings.extend(expected.notes.into_iter().chain(observed.notes));
     let pairs = pairing.finish(&expected.listing, &observed.listing);
@@ -115,6 +139,13 @@ pub fn compare(request: &Request, claim: Option<Guarantee>) -> Result<Comparison
     }
     warnings.extend(unions::warnings(&differences, &summary.counts, [&due, &came]));
     warnings.extend(spelling::warnings(&differences, &summary.counts));
+    let Summary { counts, duplicated, witnesses } = summary;
+    let (mut findings, witnesses) = findings(&counts, witnesses, claim);
+    findings.evidence.undecided.clone_from(&doubts);
+    // Only an inconclusive record has these among its reasons.
+    if claim.is_none() || !findings.broken_claims.is_empty() {
+        warnings.extend(doubts.iter().map(|doubt| format!("{}.", capital(doubt))));
+    }
     let description = RunDescription {
         scenario: "compare".to_string(),
         case: listing::name(&request.expected.display().to_string()),
@@ -123,8 +154,6 @@ pub fn compare(request: &Request, claim: Option<Guarantee>) -> Result<Comparison
         warnings,
         ..RunDescription::default()
     };
-    let Summary { counts, duplicated, witnesses } = summary;
-    let (findings, witnesses) = findings(&counts, witnesses, claim);
     let measured = Measurements {
         counts,
         witnesses,
@@ -132,7 +161,8 @@ pub fn compare(request: &Request, claim: Option<Guarantee>) -> Result<Comparison
         twin_hash: expected.hash,
         ..Measurements::default()
     };
-    Ok(Comparison { record: build(description, measured, findings), duplicated, differences })
+    let record = build(description, measured, findings);
+    Ok(Comparison { record, duplicated, has_doubtful_columns: !doubts.is_empty(), differences })
 }
 
 struct Summary {

@@ -1,13 +1,13 @@
-//! Where only ids are compared: which of the other columns differ for the same id. This is a hint and
-//! no verdict, so it keeps a short hash of each cell, and only as many as fit.
+//! Finds the columns that differ although the user has neither compared nor ignored them. They break no
+//! guarantee, because a column such as an offset may rightly differ, but they keep it from holding.
+//!
+//! This keeps a short hash of each cell, and only as many as fit. What does not fit is reported as
+//! unchecked.
 
 use super::budget::{Budget, reserve};
-use super::columns::OTHERS_MAX;
 use super::index::hash;
-use aftermath_record::difference::ONLY_IDS;
 use aftermath_record::words::amount;
 use aftermath_tables::diagnostic::list;
-use std::collections::BTreeSet;
 
 /// So many columns that differ are named.
 const NAMED_MAX: usize = 20;
@@ -25,7 +25,6 @@ enum Id {
 
 pub struct Others {
     names: Vec<String>,
-    is_shared: Vec<bool>,
     differs: Vec<bool>,
     /// The cells of the first expected rows.
     cells: Vec<u32>,
@@ -46,7 +45,6 @@ impl Others {
         let rows = budget.limit / 4 / (CELL * names.len().max(1)) as u64;
         Others {
             names: names.to_vec(),
-            is_shared: vec![true; names.len()],
             differs: vec![false; names.len()],
             cells: Vec::new(),
             cells_max: usize::try_from(rows * names.len() as u64).unwrap_or(usize::MAX),
@@ -91,12 +89,6 @@ impl Others {
         self.repeated.sort_unstable();
     }
 
-    /// Leaves out the columns that the observed file lacks.
-    pub fn restrict<'n>(&mut self, observed: impl Iterator<Item = &'n str>) {
-        let observed = BTreeSet::from_iter(observed);
-        self.is_shared = self.names.iter().map(|name| observed.contains(&**name)).collect();
-    }
-
     /// Notes the columns in which an observed row differs from all expected ones with its id. `rows`
     /// has the first of those for each.
     pub fn compare(&mut self, cells: &[u32], rows: impl Iterator<Item = Option<u32>>) {
@@ -119,25 +111,40 @@ impl Others {
         }
     }
 
-    pub fn warning(&self) -> String {
-        let differing =
-            (0..self.names.len()).filter(|nth| self.is_shared[*nth] && self.differs[*nth]);
-        let differing: Vec<&str> = differing.map(|nth| &*self.names[nth]).collect();
-        let named = list(&differing[..differing.len().min(NAMED_MAX)]);
-        let more = if differing.len() > NAMED_MAX { ", …" } else { "" };
-        let mut warning = match differing.len() {
-            0 => format!("{ONLY_IDS}, since there is no column `value`; name others with --value."),
-            1 => format!("{ONLY_IDS}, and the column {named} differs; compare it with --value."),
-            _ => format!(
-                "{ONLY_IDS}, and the columns {named}{more} differ; compare them with --value."
-            ),
+    /// Why the outputs are not known to be equal in the other columns, as reasons of a record. `all` has
+    /// every such column, also those that were not read.
+    pub fn doubts<'n>(&self, all: impl Iterator<Item = &'n str>) -> Vec<String> {
+        let differing = self.names.iter().zip(&self.differs).filter(|(_, differs)| **differs);
+        let differing = Vec::from_iter(differing.map(|(name, _)| name.as_str()));
+        let is_settled = |name: &str| {
+            let nth = self.names.binary_search_by(|known| known.as_str().cmp(name));
+            nth.is_ok_and(|nth| self.has_all || self.differs[nth])
         };
-        if !self.has_all || self.names.len() == OTHERS_MAX {
-            let [columns, rows] = [self.names.len(), self.rows()].map(|count| amount(count as f64));
-            warning += &format!(
-                " The search for columns that differ covered {columns} columns of the first {rows} expected rows."
-            );
+        let unchecked = Vec::from_iter(all.filter(|name| !is_settled(name)));
+        let mut doubts = Vec::new();
+        if !differing.is_empty() {
+            doubts.push(doubt(&differing, ["differs", "differ"], ""));
         }
-        warning
+        if !unchecked.is_empty() {
+            let beyond = if self.has_all {
+                String::new()
+            } else {
+                format!(" beyond row {}", amount(self.rows() as f64))
+            };
+            doubts.push(doubt(&unchecked, ["was not checked", "were not checked"], &beyond));
+        }
+        doubts
     }
+}
+
+/// Says something about columns, with the verb for one and for several.
+fn doubt(columns: &[&str], [singular, plural]: [&str; 2], rest: &str) -> String {
+    let named = list(&columns[..columns.len().min(NAMED_MAX)]);
+    let more = if columns.len() > NAMED_MAX { ", …" } else { "" };
+    let (noun, verb, them) =
+        if columns.len() == 1 { ("column", singular, "it") } else { ("columns", plural, "them") };
+    format!(
+        "the {noun} {named}{more} {verb}{rest}; compare {them} with --value, or leave {them} out with \
+         --ignore"
+    )
 }

@@ -11,6 +11,7 @@ use aftermath_tables::clock::{Clock, Stamp};
 use aftermath_tables::diagnostic::{Diagnostic, Problem, whole};
 use aftermath_tables::{Layout, Row, Scanned, Table, Tables, meaning, number};
 use std::borrow::Cow;
+use std::collections::BTreeSet;
 use std::hash::{Hash, Hasher};
 use std::path::Path;
 
@@ -40,6 +41,8 @@ pub struct Input<'a> {
 pub struct Read {
     pub listing: Listing,
     pub has_values: bool,
+    /// The names of the columns in all of its rows and files, if they were to be listed.
+    pub all_columns: BTreeSet<String>,
     /// A warning that lines above a header were skipped.
     pub titles: Option<String>,
     /// Other warnings about what was left out.
@@ -72,6 +75,7 @@ impl<'a> Input<'a> {
             notes: self.rest.notes().to_vec(),
             hash: TraceHash::default(),
             found: vec![false; columns.value.len()],
+            all_columns: BTreeSet::new(),
         };
         let mut titles = None;
         for table in self.first.map(Ok).into_iter().chain(self.rest) {
@@ -79,7 +83,7 @@ impl<'a> Input<'a> {
             titles = titles.or_else(|| title_warning(&table));
             reader.read(table)?;
         }
-        let Reader { mut listing, mut hash, found, mut notes, .. } = reader;
+        let Reader { mut listing, mut hash, found, mut notes, all_columns, .. } = reader;
         if notes.len() > NOTES_MAX + 1 {
             let more = notes.drain(NOTES_MAX..).count();
             notes.push(format!("And {more} more such warnings."));
@@ -93,7 +97,7 @@ impl<'a> Input<'a> {
         }
         listing.sort().iter().for_each(|row| row.hash(&mut hash));
         let hash = format!("{:016x}", hash.finish());
-        Ok(Read { listing, has_values: found.contains(&true), titles, notes, hash })
+        Ok(Read { listing, has_values: found.contains(&true), all_columns, titles, notes, hash })
     }
 }
 
@@ -117,10 +121,11 @@ struct Reader<'r, 's> {
     hash: TraceHash,
     /// Whether some file has each column of the value.
     found: Vec<bool>,
+    all_columns: BTreeSet<String>,
 }
 
 impl Reader<'_, '_> {
-    fn read(&mut self, table: Table) -> Result<(), Diagnostic> {
+    fn read(&mut self, mut table: Table) -> Result<(), Diagnostic> {
         let Columns { id, value, time, others, .. } = self.columns;
         let has_time = self.columns.check(&table, value.len())?;
         let names = id.iter().chain(value).map(|column| &column.name).chain(others);
@@ -136,9 +141,13 @@ impl Reader<'_, '_> {
         if has_time && table.head.count(&time.name) > 1 {
             self.ignore_times(&file, "it is there twice");
         }
+        if self.columns.lists_later_columns {
+            self.all_columns.extend(table.head.all().map(str::to_string));
+            table.list_later_keys();
+        }
         self.listing.begin_file(&file);
         let mut result = Ok(());
-        let Scanned { found, torn } = table.rows(&names, &mut |row| {
+        let Scanned { found, torn, later_keys } = table.rows(&names, &mut |row| {
             match row.map_err(|error| error()).and_then(|row| self.add(row, has_time, &file)) {
                 Ok(()) => return true,
                 Err(wrong) => result = Err(wrong),
@@ -147,6 +156,7 @@ impl Reader<'_, '_> {
         })?;
         result?;
         self.notes.extend(torn);
+        self.all_columns.extend(later_keys);
         for (nth, all) in self.found.iter_mut().enumerate() {
             *all |= is_named[nth] || found[id.len() + nth];
         }

@@ -20,7 +20,7 @@ use crate::subject::{Cleared, JudgedRun};
 use crate::threads::at_once;
 use aftermath_core::hosts::{Feature, RunError};
 use aftermath_record::format::step::Step;
-use aftermath_record::record::{CaseName, CaseResult, Record};
+use aftermath_record::record::{CaseName, CaseResult, Record, Status};
 use aftermath_record::timeline::{Timeline, TracedRun};
 use aftermath_scenario::config::{AnyCase, Scenario, Worlds};
 use std::collections::BTreeMap;
@@ -218,6 +218,29 @@ impl Campaign<'_> {
             }
         }
         outcome
+    }
+}
+
+impl Outcome {
+    /// Judges again the cases whose losses something other than their scenario accepts, such as a
+    /// baseline. `is_accepted` gets a case with its runs that have [such a loss](Record::has_loss_to_accept).
+    pub fn accept_losses(
+        &mut self,
+        blocks: &[Block],
+        is_accepted: impl Fn(&CaseName, &[&Record]) -> bool,
+    ) {
+        for case in self.cases.iter_mut().filter(|case| case.status == Status::Broken) {
+            let name = case.name();
+            let own = || self.records.iter().filter(|record| record.run.case_name() == name);
+            let losses = Vec::from_iter(own().filter(|record| record.has_loss_to_accept()));
+            if !losses.is_empty()
+                && is_accepted(&name, &losses)
+                && let Some(block) = blocks.iter().find(|block| block.name() == name)
+            {
+                let expected = Expected { is_loss_accepted: true, ..Expected::of(block.case) };
+                *case = CaseVerdict::of(&expected, own()).result(&expected, name.clone());
+            }
+        }
     }
 }
 

@@ -12,6 +12,10 @@ use std::fmt::Write;
 const COLUMNS: usize = 80;
 const HEADLINE_MAX: usize = 200;
 
+/// The start of the last comment of a shrunk scenario. `shrink` recognises its own files by it, also
+/// those of earlier releases.
+pub const ADVICE: &str = "Once the bug is fixed";
+
 /// The origin of a shrunk scenario.
 pub struct Origin<'a> {
     /// The expectations in the file.
@@ -70,7 +74,7 @@ pub fn explanation(found: &Origin, record: &Record, description: Description) ->
     };
     let mended = Expect { status: Some(Status::Held), ..found.expect.clone() };
     let line = write_expect(&mended).unwrap_or_default();
-    let end = format!("Once the bug is fixed, {place} to make the file a regression test:");
+    let end = format!("{ADVICE}, {place} to make the file a regression test:");
     text += &format!("#\n{}# {line}\n", comment(&end));
     text
 }

@@ -15,7 +15,7 @@ pub mod service;
 pub(crate) mod tree;
 pub(crate) mod trials;
 
-pub use explanation::input_noun;
+pub use explanation::{ADVICE, input_noun};
 pub use tree::{TreeShrinker, document};
 
 use crate::judge::signature::Signature;

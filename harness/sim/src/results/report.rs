@@ -14,7 +14,8 @@ impl Results {
     /// Writes the page `report.html`, the records and all figures into a folder.
     ///
     /// # Errors
-    /// If a file cannot be written, or the folder contains the records of a campaign.
+    /// If a file cannot be written, if it would replace a file that aftermath has not written, or if
+    /// the folder contains the records of a campaign.
     pub fn write_report(&self, folder: impl AsRef<Path>) -> io::Result<()> {
         if is_of_campaign(folder.as_ref()) {
             let folder = folder.as_ref().display();

@@ -140,20 +140,15 @@ fn beside(dir: &Path, name: &str) -> PathBuf {
     dir.join(format!(".{name}.{}.tmp", std::process::id()))
 }
 
+/// A file that is written line by line, by name.
+pub type Streamed<'a> = (&'a str, &'a mut dyn FnMut(&mut dyn Write) -> io::Result<()>);
+
 /// Writes these files, by name, into a folder that is there: all under other names, then renames
-/// all.
+/// all. `first` is streamed before them, because it may be too large for memory.
 ///
 /// # Errors
 ///
 /// When one cannot be written; it and those after it are then as they were before.
-pub fn write_files(dir: &Path, files: &[(String, Vec<u8>)]) -> Result<(), WriteError> {
-    write_with(dir, None, files)
-}
-
-/// A file that is written line by line, by name.
-pub(crate) type Streamed<'a> = (&'a str, &'a mut dyn FnMut(&mut dyn Write) -> io::Result<()>);
-
-/// Like [`write_files`], but first streams one file that is too large for memory.
 pub fn write_with(
     dir: &Path,
     first: Option<Streamed>,

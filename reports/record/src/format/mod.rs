@@ -37,6 +37,7 @@ pub mod files;
 pub mod grounds;
 pub mod history;
 pub mod load;
+mod loss;
 mod overhead;
 pub mod program_steps;
 pub mod quantity;

@@ -518,13 +518,20 @@ pub struct CaseResult {
     /// The worst verdict of the case's runs and checks, in the order broken, inconclusive, not
     /// covered, held. It is relative to `expect`: a run that is expected to be broken, and is,
     /// counts as held. Runs that merely tested nothing make the case inconclusive only if all runs
-    /// are such.
+    /// are such. A loss that must be accepted, and is not, makes it broken.
     pub status: Status,
     /// The number of runs by status. The keys are `held`, `not covered`, `inconclusive` and
     /// `broken`.
     pub runs: BTreeMap<String, u64>,
     /// The results of the expectations over all runs.
     pub checks: Vec<Check>,
+    /// Whether runs lost data without breaking a claim, and the case's `expect` or a baseline
+    /// accepts that. A bound on the loss of each run is among the checks of that run instead.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub accepts_loss: bool,
+    /// Whether the case expects its runs to be not covered.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_expected_uncovered: bool,
 }
 
 impl CaseResult {

@@ -13,6 +13,7 @@
 //! | task | module |
 //! |---|---|
 //! | the runs of one case and strategy | [`row`] |
+//! | whether a result passes | [`success`], with [`standing`] |
 //! | the same for each output of an application | [`application_runs`] |
 //! | the rows that a table shows, and their order | [`overview`] |
 //! | the numbers beside the outcome of a row | [`harm`] |
@@ -44,7 +45,9 @@ mod report;
 pub mod row;
 pub mod setting;
 mod spread;
+pub mod standing;
 pub mod step_table;
+pub mod success;
 mod swept_runs;
 pub mod symptom;
 pub mod system_runs;

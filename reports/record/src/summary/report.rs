@@ -8,7 +8,7 @@ use crate::summary::coverage::{self, Coverage};
 use crate::summary::measure::Axes;
 use crate::summary::overview::{Overview, SHOWN_MAX};
 use crate::summary::row::{Row, TUPLE};
-use crate::summary::step_table::SweepOutcome;
+use crate::summary::success::PassDecision;
 use crate::summary::swept_runs::is_swept;
 use crate::words::outcome::Delivery;
 use std::collections::{BTreeMap, BTreeSet};
@@ -72,6 +72,8 @@ pub struct Report {
     pub planned: Option<u64>,
     /// Whether missing runs are a failure. In the report of one shard they are not.
     pub requires_all_runs: bool,
+    /// The decision of a command that knows more than the cases, as `check` and `pick` do.
+    pub own_decision: Option<PassDecision>,
     /// Some of the broken runs.
     pub broken: Failures,
     /// Some of the broken runs of each scenario.
@@ -186,6 +188,9 @@ impl Summary {
             } else {
                 row.checks_broken = unmet.count() as u64;
             }
+            row.has_unaccepted_loss = row.losses_to_accept > 0
+                && judgement(&cases, row)
+                    .is_some_and(|case| case.status == Status::Broken && !case.accepts_loss);
             row.case_verdict = verdict;
             if let Some(runs) = &mut row.history {
                 runs.verdict = verdict;
@@ -200,6 +205,7 @@ impl Summary {
             runs: self.runs,
             planned,
             requires_all_runs: false,
+            own_decision: None,
             broken: self.broken.unwrap_or_else(|| Failures::new(BROKEN_MAX)),
             broken_of: self.broken_of,
             timelines: Vec::new(),
@@ -212,18 +218,6 @@ impl Summary {
 }
 
 impl Report {
-    /// The worst outcome among the cases of a sweep of real programs, apart from the findings that its
-    /// baseline accepts; `None` if there is no run.
-    pub fn sweep_outcome(&self) -> Option<SweepOutcome> {
-        let outcome = |row: &Row| match row.step_table() {
-            Some(table) => table.outcome_beyond_baseline(),
-            // A case has no table if its run without faults has not held.
-            None if row.status == Status::Broken => SweepOutcome::Broken,
-            None => SweepOutcome::Inconclusive,
-        };
-        self.rows.iter().map(outcome).max()
-    }
-
     /// The runs that pictures show: the most typical of each line of an overview, and the first
     /// broken ones.
     pub fn wanted(&self) -> Vec<RunIdentity> {
@@ -357,6 +351,8 @@ fn verdict_of_runs(row: &Row) -> CaseResult {
             .map(|(status, runs)| (crate::words::status(*status).to_owned(), *runs))
             .collect(),
         checks: Vec::new(),
+        accepts_loss: false,
+        is_expected_uncovered: false,
     }
 }
 

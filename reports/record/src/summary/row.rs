@@ -13,6 +13,7 @@ use crate::summary::application_runs::{ApplicationRuns, has_long_fault};
 use crate::summary::history_runs::HistoryRuns;
 use crate::summary::spread::Spread;
 use crate::summary::step_table::StepTable;
+use crate::summary::success::Standing;
 use crate::summary::swept_runs::{SweptRuns, is_swept};
 use crate::summary::system_runs::SystemRuns;
 use crate::summary::worst_runs::WorstRuns;
@@ -52,6 +53,14 @@ pub struct Row {
     pub case_verdict: Option<Status>,
     /// Whether runs of its case are known to be missing. It is then never counted as held.
     pub lacks_runs: bool,
+    /// How the runs of a campaign stand while their case has no verdict.
+    pub standing_so_far: Option<Standing>,
+    /// The number of runs with a [loss to accept](Record::has_loss_to_accept).
+    pub losses_to_accept: u64,
+    /// Whether the verdict on its case is broken, and does not accept those losses.
+    pub has_unaccepted_loss: bool,
+    /// Whether a run that is not covered [has met an expectation](Record::has_met_expectation).
+    pub has_met_expectation: bool,
     /// The worst that was claimed, over the covered runs; `None`: no run was covered.
     pub claimed: Option<Guarantee>,
     /// The replay command of the first run in which two worlds differ, if any.
@@ -404,6 +413,10 @@ impl Row {
             only_unmet: 0,
             case_verdict: None,
             lacks_runs: false,
+            standing_so_far: None,
+            losses_to_accept: 0,
+            has_unaccepted_loss: false,
+            has_met_expectation: false,
             claimed: None,
             differ: None,
             not_covered: BTreeSet::new(),
@@ -469,6 +482,9 @@ impl Row {
         {
             self.inconclusive = record.reasons.first().cloned();
         }
+        self.losses_to_accept += u64::from(record.has_loss_to_accept());
+        self.has_met_expectation |=
+            record.status == Status::NotCovered && record.has_met_expectation();
         self.only_unmet += u64::from(record.is_only_unmet());
         self.in_doubt |= record.casts_doubt();
         self.has_unproven |= record.is_unproven();
@@ -517,9 +533,7 @@ impl Row {
     }
 
     fn add_faults(&mut self, record: &Record) {
-        // A schedule may also hold nothing but drawn settings.
-        self.has_drawn_faults |=
-            record.schedule.as_ref().is_some_and(|schedule| schedule.contains("[[fault]]"));
+        self.has_drawn_faults |= record.has_drawn_faults();
         self.unreached += u64::from(!record.unreached.is_empty());
         self.recovered_again += u64::from(record.history.is_none() && recovers_again(record));
         for fault in &record.faults {

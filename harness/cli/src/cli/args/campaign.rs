@@ -71,5 +71,6 @@ Examples:
   aftermath campaign scenarios/campaign.toml --shard 2/100 --out part-2
   aftermath report part-*/records.jsonl --out merged
 
-Exit codes: 0 no finished run is broken, 1 broken, 2 wrong usage, invalid scenario or write error,
-3 inconclusive, 4 nothing ran, 101 a bug in aftermath, 130 interrupted.";
+Exit codes: 0 each case has held, also within a limit, 1 broken or a loss that is not accepted,
+2 wrong usage, invalid scenario or write error, 3 inconclusive or a case has had no run,
+4 nothing ran, 101 a bug in aftermath, 130 interrupted.";

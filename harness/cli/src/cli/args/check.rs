@@ -81,6 +81,7 @@ Examples:
   aftermath check s.toml --baseline budgets.toml --fail-on budget
 
 Exit codes: 0 passed or blessed; 1 failed; 2 wrong usage, invalid scenario,
-unusable baseline or write error; 3 a case is inconclusive (only for a cluster,
-or with --guarantee or --fail-on budget); 4 nothing ran; 101 a bug in aftermath;
+unusable baseline or write error; 3 all cases are inconclusive, or one is (for a
+cluster, or with --guarantee or --fail-on budget);
+4 nothing ran; 101 a bug in aftermath;
 130 interrupted, with nothing written.";

@@ -16,7 +16,7 @@ pub struct CompareArgs {
     /// The observed outputs
     #[arg(value_name = "OBSERVED")]
     pub observed: PathBuf,
-    /// The guarantee that must hold; without it the outcome is printed, and nothing fails
+    /// The guarantee that must hold; without it, any loss, duplicate or wrong output fails
     #[arg(long = "guarantee", visible_alias = "claims", value_name = "GUARANTEE",
         value_parser = guarantees())]
     pub claims: Option<Claims>,
@@ -26,6 +26,9 @@ pub struct CompareArgs {
     /// The columns that must be equal; default: `value`, if EXPECTED has it
     #[arg(long, value_name = "COLUMN", value_delimiter = ',')]
     pub value: Vec<String>,
+    /// The columns of EXPECTED that may differ, or * for all that are not compared
+    #[arg(long, value_name = "COLUMN", value_delimiter = ',')]
+    pub ignore: Vec<String>,
     /// The column with the arrival time; default: `time`, if there is one, or else the order of
     /// the lines
     #[arg(long, value_name = "COLUMN")]
@@ -78,5 +81,6 @@ Examples:
   aftermath compare orders.csv topic.jsonl --id order,line --value amount \\
       --guarantee at-least-once
 
-Exit codes: 0 the guarantee held, or none was named; 1 broken; 2 wrong usage, an error in a
-file, or a write error; 3 inconclusive: an empty OBSERVED is no evidence of at-most-once.";
+Exit codes: 0 the guarantee held, or without one the outputs are the same; 1 broken; 2 wrong
+usage, an error in a file, or a write error; 3 inconclusive: a column differs that is neither
+compared nor ignored, or OBSERVED is empty.";

@@ -83,6 +83,7 @@ Examples:
 RUST_LOG=info logs faults, restarts and activations to stderr, in virtual time; debug adds
 protocol points, and trace adds every handler.
 
-Exit codes: 0 held or not covered, 1 broken, 2 wrong usage or invalid scenario, 3 inconclusive,
+Exit codes: 0 held, 1 broken or a loss that is not accepted, 2 wrong usage or invalid scenario,
+3 inconclusive, or not covered without an expectation,
 101 a bug in aftermath. With --archive: 0 written, 3 the run is not broken or did not repeat. An
 archive whose violation does not repeat gives 0 if --use has named another build, and else 3.";

@@ -39,5 +39,6 @@ Examples:
   aftermath report part-*/records.jsonl --strict --out whole
 
 Exit codes: 0 written, 2 wrong usage, or a file that cannot be read or written.
-With --strict also: 1 broken, 3 runs are missing or a case is inconclusive,
+With --strict also: 1 broken, 3 runs are missing, their command did not finish,
+or a case is inconclusive,
 101 a bug in aftermath.";

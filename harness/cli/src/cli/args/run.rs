@@ -90,5 +90,5 @@ Examples:
 Ctrl-C finishes the runs in progress and writes their records and report. A second Ctrl-C exits
 at once.
 
-Exit codes: 0 held, 1 broken, 2 wrong usage, invalid scenario or write error, 3 inconclusive,
-4 nothing ran, 101 a bug in aftermath, 130 interrupted.";
+Exit codes: 0 held, 1 broken or a loss that is not accepted, 2 wrong usage, invalid scenario or
+write error, 3 inconclusive, 4 nothing ran, 101 a bug in aftermath, 130 interrupted.";

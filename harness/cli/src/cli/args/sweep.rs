@@ -74,8 +74,8 @@ pub struct SweepArgs {
     /// Maximum number of points per case, strategy and kind of failure; each kind of point is tried once before any is repeated. Default: all
     #[arg(long, value_name = "N", conflicts_with = "second", value_parser = at_least_one)]
     pub limit: Option<NonZeroUsize>,
-    /// Start no run with a fault after this time, for an application or a cluster: 90s, 10m, 2h; the
-    /// same command resumes later
+    /// Start no run with a fault after this time, for an application or a cluster: 90s, 10m, 2h. A
+    /// sweep that this cuts does not pass, and the same command resumes it
     #[arg(long, value_name = "TIME", value_parser = time_limit)]
     pub time_limit: Option<Duration>,
     /// Like --time-limit, but in CPU time, including that of the tested programs
@@ -151,9 +151,10 @@ Examples:
   aftermath sweep scenarios/sweep.toml --case window --second --pairs 50 \\
       --first-faults machine-loss --faults redelivery
 
-Exit codes: 0 every run that was made has held or is in the baseline, even if a limit left runs
-out; 1 broken; 2 wrong usage or invalid scenario; 3 inconclusive; 4 nothing ran; 101 a bug in
-aftermath; 130 interrupted (finished runs are written).";
+Exit codes: 0 every run that the options ask for has held or is in the baseline; 1 broken; 2 wrong
+usage, an invalid scenario, or a --step or --role that selects nothing; 3 inconclusive, or cut by
+--time-limit or --cpu-limit; 4 nothing ran; 101 a bug in aftermath; 130 interrupted (finished
+runs are written).";
 
 #[derive(Clone, Copy, Debug, clap::ValueEnum)]
 pub enum When {

@@ -1,12 +1,12 @@
-//! What `aftermath check` found: its text for the terminal, its part of the report, and its exit
-//! code.
+//! What `aftermath check` found: its text for the terminal, its part of the report, and whether
+//! it passes.
 
 use crate::baseline::{Baseline, Budget, Change, Compared, Digest, Effect, FailOn, Rows, compare};
 use crate::cli::args::CheckArgs;
-use crate::cli::exit::Exit;
 use crate::cli::output::harmless;
 use aftermath_record::frontier::is_of_outage;
 use aftermath_record::record::{CaseName, CaseResult, Record, Status};
+use aftermath_record::success::{Completeness, NoPass, PassDecision, Standing, decide};
 use aftermath_record::summary::{BaselineChanges, BaselineCheck, Section};
 use aftermath_record::words::{failed_check, plural, run_name, status, untimed_work};
 use aftermath_runner::explore::campaign::Outcome;
@@ -17,7 +17,7 @@ pub struct Findings {
     /// Empty if the check passed and nothing has changed.
     pub text: String,
     pub check: BaselineCheck,
-    pub exit: Exit,
+    pub decision: PassDecision,
 }
 
 impl Findings {
@@ -32,7 +32,7 @@ impl Findings {
         let mut findings = Findings {
             text: String::new(),
             check: BaselineCheck { failure: None, wrong: Vec::new(), changes: None },
-            exit: Exit::Held,
+            decision: Err(NoPass::Untested),
         };
         let mut failures = Vec::from_iter(findings.add_broken(outcome));
         failures.extend(findings.add_budgets(args, baseline, now));
@@ -60,7 +60,7 @@ impl Findings {
             }
         }
         let inconclusive = findings.add_inconclusive(args, outcome).or(saturated);
-        findings.conclude(&failures, inconclusive, &advice);
+        findings.conclude(&outcome.cases, &failures, inconclusive, &advice);
         findings
     }
 
@@ -213,13 +213,27 @@ impl Findings {
         counted(count, "inconclusive")
     }
 
-    /// Decides the exit code, and adds the last lines.
-    fn conclude(&mut self, failures: &[String], inconclusive: Option<String>, advice: &[&str]) {
-        self.exit = match (failures, &inconclusive) {
-            ([], None) => Exit::Held,
-            ([], Some(_)) => Exit::Inconclusive,
-            _ => Exit::Broken,
-        };
+    /// Decides whether the check passes, and adds the last lines.
+    fn conclude(
+        &mut self,
+        cases: &[CaseResult],
+        failures: &[String],
+        mut inconclusive: Option<String>,
+        advice: &[&str],
+    ) {
+        // The baseline is an expectation, which a case without a claim can meet too. An inconclusive
+        // case that no line above has objected to was blessed as such, and shows nothing.
+        let of_cases = cases.iter().map(|case| match case.status {
+            Status::Held | Status::NotCovered => Standing::Held,
+            Status::Inconclusive => Standing::Neutral,
+            Status::Broken => Standing::Broken,
+        });
+        let failed = failures.iter().map(|_| Standing::Broken);
+        let open = inconclusive.iter().map(|_| Standing::Inconclusive);
+        self.decision = decide(Completeness::Whole, of_cases.chain(failed).chain(open));
+        if self.decision == Err(NoPass::NothingHeld) {
+            inconclusive = Some("every case is inconclusive; `aftermath run` says why".to_string());
+        }
         let reasons = failures.iter().cloned().chain(inconclusive);
         self.check.failure = reasons.reduce(|a, b| format!("{a}, {b}"));
         let verdict = match &self.check.failure {

@@ -5,19 +5,20 @@ mod scope;
 
 use super::args::CheckArgs;
 use super::exit::Exit;
-use super::folder::{Folder, folder_of};
+use super::folder::{Folder, Writes, folder_of};
 use super::output::{Output, UsageError, check_real_runs, complain, disagree, harmless, wrong};
-use super::selection::{CaseFilter, NO_CASE, known, load, require, set_mode};
+use super::selection::{CaseFilter, NO_CASE, known, load, require, require_matches, set_mode};
 use super::{interrupt, progress};
 use crate::baseline::{Baseline, FailOn, RUNS_MAX, Rows, rows};
 use aftermath_core::Registry;
 use aftermath_core::hosts::Feature;
 use aftermath_record::files;
 use aftermath_record::measure::bare_share_warning;
-use aftermath_record::record::CaseName;
+use aftermath_record::quantity::Quantity;
+use aftermath_record::record::{CaseName, Record};
+use aftermath_record::success::PassDecision;
 use aftermath_record::summary::{BaselineCheck, Report};
-use aftermath_reports::write;
-use aftermath_reports::write::is_file_of_report;
+use aftermath_reports::write::{self, ResultKind};
 use aftermath_runner::explore::campaign::{Campaign, Outcome};
 use aftermath_runner::explore::real_runs::RealRuns;
 use aftermath_runner::explore::timelines::add_timelines;
@@ -52,6 +53,7 @@ pub fn check(args: &CheckArgs, registry: &Registry) -> Result<Exit, UsageError> 
     cases.apply(&mut scenarios);
     require(&scenarios, Feature::Check)?;
     known(&args.selection.strategies.names, &scenarios, registry)?;
+    require_matches(&scenarios, &args.cases.names, &args.selection.strategies.names)?;
     let campaign = args.selection.campaign(&scenarios);
     // Before hours of work, not after.
     let baseline = baseline(args, &whole);
@@ -84,16 +86,18 @@ pub fn check(args: &CheckArgs, registry: &Registry) -> Result<Exit, UsageError> 
     let stop = interrupt::listen();
     let written = followed(&args.baseline);
     let _of_baseline = args.bless.then(|| Folder::of_file(&written)).transpose()?;
-    let _of_report = args.out.as_deref().map(Folder::of_report).transpose()?;
+    let _made = args.out.as_deref().map(Folder::make).transpose()?;
     if args.out.as_deref().is_some_and(|out| is_of_report(out, &written)) {
         return Err(wrong(format!(
             "{} is a file of the report in --out; give the baseline another name",
             args.baseline.display()
         )));
     }
+    let writes = Writes::of(ResultKind::Report, &scenarios);
+    let _of_report = args.out.as_deref().map(|out| Folder::of_results(out, &writes)).transpose()?;
     let bar = progress::bar(runs);
     let real = args.out.as_deref().map_or_else(RealRuns::default, RealRuns::in_folder);
-    let outcome = campaign.run_with(Some(&real), &|_| bar.inc(1), stop);
+    let mut outcome = campaign.run_with(Some(&real), &|_| bar.inc(1), stop);
     bar.finish_and_clear();
     if stop.load(Ordering::Relaxed) && (outcome.records.len() as u64) < runs {
         complain("interrupted: nothing was compared, and nothing was written\n");
@@ -103,6 +107,8 @@ pub fn check(args: &CheckArgs, registry: &Registry) -> Result<Exit, UsageError> 
     if let Some(first) = outcome.disagreements.first() {
         return Ok(disagree(first, outcome.disagreements.len() as u64));
     }
+    outcome
+        .accept_losses(&campaign.blocks(), |name, runs| accepts_loss(args, &baseline, name, runs));
     let now = rows(&campaign.blocks(), &outcome.records);
     let findings = Findings::of(args, &outcome, &baseline, &now, &|name| scope.covers(name));
     let mut output = Output::in_format(args.format);
@@ -121,11 +127,26 @@ pub fn check(args: &CheckArgs, registry: &Registry) -> Result<Exit, UsageError> 
             "the baseline has seeds {seeds}: run with `--seeds {seeds}`, or `--bless`\n"
         ));
     }
-    finish(&scope, &campaign, &outcome, &mut baseline, now, findings.check)?;
+    finish(&scope, &campaign, &outcome, &mut baseline, now, (findings.check, findings.decision))?;
     if args.bless {
         output.tell(&format!("baseline: {}\n", args.baseline.display()));
     }
-    Ok(output.exit(findings.exit))
+    Ok(output.exit(findings.decision.into()))
+}
+
+/// Whether the baseline accepts the losses of these runs of a case. It does so by having their numbers,
+/// so that any change of them is noticed, or else by a budget for what they have lost.
+fn accepts_loss(args: &CheckArgs, baseline: &Baseline, case: &CaseName, runs: &[&Record]) -> bool {
+    if args.bless || args.fail_on != FailOn::Budget && baseline.rows.contains_key(case) {
+        return true;
+    }
+    let budgets = || baseline.budgets.iter().filter(|budget| budget.is_about(case));
+    let has_budget = |quantity| budgets().any(|budget| budget.quantity() == Some(quantity));
+    runs.iter().all(|run| {
+        let missing = run.counts.inputs.map_or(0, |inputs| inputs.missing);
+        run.counts.lost > 0 && has_budget(Quantity::Lost)
+            || missing > 0 && has_budget(Quantity::InputsMissing)
+    })
 }
 
 /// Fails unless a budget applies to a case that is to run: a check of no budget would always pass.
@@ -145,14 +166,18 @@ fn finish(
     outcome: &Outcome,
     baseline: &mut Baseline,
     now: Rows,
-    told: BaselineCheck,
+    (told, decision): (BaselineCheck, PassDecision),
 ) -> Result<(), UsageError> {
     let args = scope.args;
     if let Some(out) = &args.out {
         let records = &outcome.records;
         let lines = |file: &mut dyn Write| file.write_all(files::records_jsonl(records).as_bytes());
         let baseline = Some(told);
-        let mut report = Report { baseline, ..Report::of(records, &outcome.cases) };
+        let mut report = Report {
+            baseline,
+            own_decision: Some(decision),
+            ..Report::of(records, &outcome.cases)
+        };
         report.warnings.extend(scope.partial_note(&now));
         add_timelines(&mut report, &campaign.blocks(), campaign.jobs);
         write::write_report(out, &report, lines).map_err(wrong)?;
@@ -180,7 +205,7 @@ fn followed(path: &Path) -> PathBuf {
 /// Whether the baseline is a file that a report in this folder would replace.
 fn is_of_report(out: &Path, written: &Path) -> bool {
     let name = written.file_name().and_then(|name| name.to_str());
-    name.is_some_and(is_file_of_report)
+    name.is_some_and(|name| ResultKind::Report.has_file(name))
         && matches!(
             (out.canonicalize(), folder_of(written).canonicalize()),
             (Ok(out), Ok(folder)) if out == folder

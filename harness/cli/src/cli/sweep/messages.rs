@@ -5,9 +5,9 @@ use crate::cli::args::SweepArgs;
 use crate::cli::selection::jobs;
 use aftermath_core::dependencies::{self, DependencyDoubt};
 use aftermath_core::oversight;
-use aftermath_record::words::plural;
+use aftermath_record::words::{clean, plural};
 use aftermath_runner::judge::record::quote;
-use aftermath_runner::sweep::programs::{Resumption, SurveyedCase, SweepPhase};
+use aftermath_runner::sweep::programs::{Resumption, SurveyedCase, SweepPhase, UnmatchedOption};
 use indicatif::HumanDuration;
 use std::time::Duration;
 
@@ -51,6 +51,25 @@ pub fn how_far(phase: SweepPhase, cases: &[SurveyedCase], done: usize) -> String
     // A failed audit withdraws runs.
     let further = done.saturating_sub(first_pass);
     format!("after the first pass and {}", plural(further as u64, "further run"))
+}
+
+/// Says that a value of an option selects no run in any case.
+pub fn selects_nothing(args: &SweepArgs, option: &UnmatchedOption) -> String {
+    match option {
+        UnmatchedOption::Step(text) => {
+            let nodes = if args.roles.is_empty() { "" } else { " of the chosen nodes" };
+            format!(
+                "--step {} selects no run: no step{nodes} has such a name, or the chosen faults apply \
+                 to none; `--limit 1 --all` in place of --step shows the steps",
+                quote(&clean(text))
+            )
+        }
+        UnmatchedOption::Role(name) => format!(
+            "--role {} selects no run: it has none of the chosen steps, or the chosen faults apply \
+             to none; omit it, or change --step or --faults",
+            quote(&clean(name))
+        ),
+    }
 }
 
 /// Says why a case has no trial.

@@ -17,16 +17,19 @@ mod watch;
 
 use super::args::SweepArgs;
 use super::exit::Exit;
-use super::folder::Folder;
+use super::folder::{Folder, Writes};
 use super::interrupt;
 use super::output::{Output, UsageError, complain, wrong};
-use super::selection::{CaseFilter, jobs, known, load, require, set_demand, set_mode};
+use super::selection::{
+    CaseFilter, jobs, known, load, require, require_matches, set_demand, set_mode,
+};
 use super::values::FAULTS_OF_CLUSTERS;
 use crate::records::Shard;
 use aftermath_core::Registry;
 use aftermath_core::faults;
 use aftermath_core::hosts::Feature;
 use aftermath_record::files::write_whole;
+use aftermath_reports::write::ResultKind;
 use aftermath_scenario::config::{AnyCase, Scenario};
 use aftermath_systems::claim::FaultKind;
 use aftermath_systems::options::format_duration;
@@ -66,8 +69,8 @@ trait Sweeper {
     /// The number of selected cases. A case counts once for each strategy or variant.
     fn case_count(&self) -> usize;
 
-    /// Makes the folders for the results, so that a wrong `--out` fails before the first run.
-    fn make_folders(&self) -> Result<Vec<Folder>, UsageError>;
+    /// The kind of the files that it writes.
+    fn result_kind(&self) -> ResultKind;
 
     /// A progress bar that counts runs.
     fn progress_bar(&self) -> ProgressBar;
@@ -89,6 +92,7 @@ pub fn sweep(args: &SweepArgs, registry: &Registry) -> Result<Exit, UsageError> 
     set_mode(&mut scenarios, args.deterministic)?;
     set_demand(&mut scenarios, &args.demand);
     known(&args.strategies.names, &scenarios, registry)?;
+    require_matches(&scenarios, &args.cases.names, &args.strategies.names)?;
     require(&scenarios, Feature::Sweep)?;
     let scenario = &scenarios[0];
     let request = Request {
@@ -123,7 +127,7 @@ pub fn sweep(args: &SweepArgs, registry: &Registry) -> Result<Exit, UsageError> 
         complain(&format!("nothing ran: the scenario has no case under these {selected}\n"));
         return Ok(Exit::NothingRan);
     }
-    sweep_cases(sweeper.as_mut(), jobs(args.jobs), Output::in_format(args.format))
+    sweep_cases(&request, sweeper.as_mut())
 }
 
 /// The first option that was given and that only the sweep of a cluster has.
@@ -160,11 +164,13 @@ fn down_ns(option: &str, value: Option<Nanos>) -> Result<Option<Nanos>, String> 
 }
 
 /// Sweeps one case after the other, until all are done or the user interrupts.
-fn sweep_cases(sweeper: &mut dyn Sweeper, jobs: usize, output: Output) -> Result<Exit, UsageError> {
-    // Ctrl-C must find a handler once the folders exist.
+fn sweep_cases(request: &Request, sweeper: &mut dyn Sweeper) -> Result<Exit, UsageError> {
+    let args = request.args;
+    // Ctrl-C must find a handler once the folder exists.
     let stop = interrupt::listen();
-    let _folders = sweeper.make_folders()?;
-    let mut session = Session { jobs, stop, bar: sweeper.progress_bar(), output };
+    let _folder = Folder::of_results(&args.out, &request.writes(sweeper.result_kind()))?;
+    let output = Output::in_format(args.format);
+    let mut session = Session { jobs: jobs(args.jobs), stop, bar: sweeper.progress_bar(), output };
     let mut completed = 0;
     for index in 0..sweeper.case_count() {
         if sweeper.sweep_case(index, &mut session)? {
@@ -179,6 +185,12 @@ fn sweep_cases(sweeper: &mut dyn Sweeper, jobs: usize, output: Output) -> Result
 }
 
 impl Request<'_> {
+    /// What the sweep writes, given the kind of its result.
+    fn writes(&self, kind: ResultKind) -> Writes {
+        let writes = Writes::of(kind, std::slice::from_ref(self.scenario));
+        writes.with_points().reading(&self.args.baseline)
+    }
+
     /// The index of the shard, from 0, and the number of shards.
     fn shard(&self) -> (usize, usize) {
         let Shard { number, of } = self.args.shard.unwrap_or(Shard::WHOLE);

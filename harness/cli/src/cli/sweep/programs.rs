@@ -4,6 +4,7 @@ use super::collector::RunCollector;
 use super::watch::SweepWatch;
 use super::{Request, annotations, baseline, down_ns, messages, start_notes};
 use crate::cli::args::{SweepArgs, When};
+use crate::cli::conclusion::conclude;
 use crate::cli::exit::Exit;
 use crate::cli::folder::Folder;
 use crate::cli::interrupt;
@@ -11,9 +12,9 @@ use crate::cli::output::{Output, UsageError, check_real_runs, complain, screen, 
 use crate::cli::selection::jobs;
 use aftermath_record::files::records_jsonl;
 use aftermath_record::record::Record;
-use aftermath_record::summary::step_table::SweepOutcome;
+use aftermath_record::success::{Completeness, NoPass, Standing, decide};
 use aftermath_record::summary::{Report, Row};
-use aftermath_reports::write;
+use aftermath_reports::write::{self, ResultKind};
 use aftermath_runner::sweep::programs::{
     ProgramSweep, ProgramSweepOptions, SkipStart, SurveyedCase,
 };
@@ -34,7 +35,8 @@ pub fn sweep(request: &Request) -> Result<Exit, UsageError> {
     let known = baseline::read(request)?;
     // Ctrl-C must find a handler once the folder exists.
     let stop = interrupt::listen();
-    let _folder = Folder::of_report(&args.out)?;
+    let _folder =
+        Folder::of_results(&args.out, &request.writes(ResultKind::Report).with_journal())?;
     let _of_baseline = match &args.baseline {
         Some(file) if args.bless => Some(Folder::of_file(file)?),
         _ => None,
@@ -50,6 +52,9 @@ pub fn sweep(request: &Request) -> Result<Exit, UsageError> {
         return Ok(Exit::NothingRan);
     }
     let Some(mut cases) = sweep.survey() else { return Ok(interrupted_early(&watch)) };
+    if let Some(option) = sweep.unmatched_option(&cases) {
+        return Err(wrong(messages::selects_nothing(args, &option)));
+    }
     let resumption = sweep.resume(&mut cases, args.bless);
     let resumption = resumption
         .map_err(|error| wrong(format!("cannot write to {}: {error}", args.out.display())))?;
@@ -73,8 +78,10 @@ pub fn sweep(request: &Request) -> Result<Exit, UsageError> {
         }
     }
     let mut records = Vec::from_iter(collected.records.into_values());
+    // The steps of timers are known only now.
+    let unmatched = sweep.unmatched_option(&cases);
     let mut blessed = Ok(String::new());
-    if args.bless && (is_stale || stop.load(Ordering::SeqCst)) {
+    if args.bless && (is_stale || unmatched.is_some() || stop.load(Ordering::SeqCst)) {
         blessed = Ok("the baseline was not written\n".to_string());
     } else if args.bless {
         blessed = baseline::bless(request, &mut records);
@@ -83,11 +90,16 @@ pub fn sweep(request: &Request) -> Result<Exit, UsageError> {
         }
     }
     let mut output = Output::in_format(args.format);
-    let report = write_result(args, &records, &mut output)?;
+    let is_whole = cut_in.is_none() && unmatched.is_none() && sweep.folders().errors().is_empty();
+    let report = judged_report(args, &records, is_whole);
+    write_result(args, &report, &records, &mut output)?;
     annotations::print(&report, scenario.path.as_ref());
     output.tell(&blessed?);
     collected.error.map_or(Ok(()), Err)?;
     check_real_runs(sweep.folders())?;
+    if let Some(option) = unmatched {
+        return Err(wrong(messages::selects_nothing(args, &option)));
+    }
     for (index, _) in cases.iter().enumerate().filter(|(_, case)| case.lacks_steps()) {
         complain(&messages::no_steps(args, sweep.case_name(index)));
     }
@@ -108,7 +120,7 @@ pub fn sweep(request: &Request) -> Result<Exit, UsageError> {
             return Ok(Exit::Interrupted);
         }
     }
-    Ok(output.exit(exit(args, &report, cut_in.is_some())))
+    Ok(output.exit(exit(args, &report)))
 }
 
 fn options(request: &Request) -> Result<ProgramSweepOptions, String> {
@@ -148,42 +160,57 @@ fn interrupted_early(watch: &SweepWatch) -> Exit {
 
 fn write_result(
     args: &SweepArgs,
+    report: &Report,
     records: &[Record],
     output: &mut Output,
-) -> Result<Report, UsageError> {
+) -> Result<(), UsageError> {
     let out = &args.out;
-    let report = Report::of(records, &[]);
     let detail = if args.all { Detail::Full } else { Detail::Brief };
-    output.print(&table::render_with(&report, out, detail, screen()));
+    output.print(&table::render_with(report, out, detail, screen()));
     let lines = |file: &mut dyn Write| file.write_all(records_jsonl(records).as_bytes());
-    let page = write::write_report(out, &report, lines).map_err(wrong)?;
+    let page = write::write_report(out, report, lines).map_err(wrong)?;
     output.print_records(out)?;
     output.print(&format!("\nreport: {}\n", page.display()));
-    Ok(report)
+    Ok(())
 }
 
-fn exit(args: &SweepArgs, report: &Report, is_cut_short: bool) -> Exit {
-    let tables = Vec::from_iter(report.rows.iter().filter_map(Row::step_table));
-    let has_no_pair =
-        args.second && tables.iter().all(|table| table.has_second_faults && !table.has_asked_pair);
-    if has_no_pair {
+/// The report of a sweep with its decision. One that `is_whole` has made all the runs that its options
+/// ask for, which may be fewer than its plan has.
+fn judged_report(args: &SweepArgs, records: &[Record], is_whole: bool) -> Report {
+    let mut report = Report::of(records, &[]);
+    let mut standings = Vec::from_iter(report.standings());
+    if has_no_run(&report) || lacks_pairs(args, &report) {
+        standings.push(Standing::Untested);
+    }
+    let completeness = if is_whole { Completeness::Whole } else { Completeness::Cut };
+    report.requires_all_runs = !is_whole;
+    report.own_decision = Some(decide(completeness, standings));
+    report
+}
+
+fn has_no_run(report: &Report) -> bool {
+    report.rows.iter().filter_map(Row::step_table).all(|table| table.runs() == 0)
+}
+
+/// Whether `--second` was given, and no run has a second fault.
+fn lacks_pairs(args: &SweepArgs, report: &Report) -> bool {
+    let mut tables = report.rows.iter().filter_map(Row::step_table);
+    args.second && tables.all(|table| table.has_second_faults && !table.has_asked_pair)
+}
+
+fn exit(args: &SweepArgs, report: &Report) -> Exit {
+    if lacks_pairs(args, report) {
         complain(NO_PAIR);
     }
-    match report.sweep_outcome() {
-        Some(SweepOutcome::Broken) => Exit::Broken,
-        Some(SweepOutcome::Inconclusive) => Exit::Inconclusive,
-        Some(SweepOutcome::Untested) | None => Exit::NothingRan,
-        // A part of a sweep passes if its own runs have held, provided that it has any.
-        Some(SweepOutcome::HeldSoFar | SweepOutcome::Held) => {
-            if is_cut_short && tables.iter().any(|table| table.runs() == 0) {
-                complain("nothing ran: a case has had no fault, so this is no pass\n");
-                return Exit::NothingRan;
-            }
-            if tables.iter().all(|table| table.runs() == 0) {
-                complain("nothing ran: this shard has no run; use fewer shards\n");
-                return Exit::NothingRan;
-            }
-            if has_no_pair { Exit::NothingRan } else { Exit::Held }
+    let decision = report.decide();
+    match decision {
+        Err(NoPass::Cut) => {
+            complain("this is no pass; to ask for fewer runs, use --limit or --step\n")
         }
+        Err(NoPass::Untested) if args.shard.is_some() && has_no_run(report) => {
+            complain("nothing ran: this shard has no run; use fewer shards\n");
+        }
+        _ => {}
     }
+    conclude(decision)
 }

@@ -1,18 +1,19 @@
 //! The sweep of a service: a crash at every send, file operation and mark, reported as by `run`.
 
 use super::{Request, Session, Sweeper, down_ns, fault_kinds, write_scenario};
+use crate::cli::conclusion::conclude;
 use crate::cli::exit::Exit;
 use crate::cli::folder::Folder;
 use crate::cli::output::{UsageError, complain, harmless, screen, wrong};
 use crate::cli::progress;
-use crate::cli::run::verdict;
 use aftermath_core::faults;
 use aftermath_record::files::records_jsonl;
 use aftermath_record::record::{CaseResult, Record, Status};
 use aftermath_record::summary::Report;
 use aftermath_record::timeline::TracedRun;
+use aftermath_reports::own_files::POINTS;
 use aftermath_reports::sweep::{Crash, CrashTable, rows_max};
-use aftermath_reports::write;
+use aftermath_reports::write::{self, ResultKind};
 use aftermath_runner::judge::judgement::{CaseVerdict, Expected};
 use aftermath_runner::judge::record::{demand_of, path_word};
 use aftermath_runner::sweep::service::{Crashes, ServiceSweep};
@@ -60,6 +61,7 @@ impl<'a> ServiceSweeper<'a> {
     fn report(&self) -> Report {
         let mut report = Report::of(&self.records, &self.verdicts);
         report.plan(self.planned_runs());
+        report.requires_all_runs = true;
         for run in report.wanted() {
             let timeline = self.sweeps.iter().find_map(|sweep| sweep.timeline(&run));
             report.timelines.extend(timeline.map(|timeline| TracedRun { run, timeline }));
@@ -74,8 +76,8 @@ impl Sweeper for ServiceSweeper<'_> {
         self.sweeps.len()
     }
 
-    fn make_folders(&self) -> Result<Vec<Folder>, UsageError> {
-        Ok(vec![Folder::of_report(&self.request.args.out)?])
+    fn result_kind(&self) -> ResultKind {
+        ResultKind::Report
     }
 
     fn progress_bar(&self) -> ProgressBar {
@@ -91,10 +93,7 @@ impl Sweeper for ServiceSweeper<'_> {
         let is_complete = records.len() == sweep.runs();
         if is_complete && !records.is_empty() {
             let expected = Expected::default();
-            let mut verdict = CaseVerdict::default();
-            for record in &records {
-                verdict.add(&expected, record);
-            }
+            let verdict = CaseVerdict::of(&expected, &records);
             self.verdicts.push(verdict.result(&expected, records[0].run.case_name()));
         }
         self.records.append(&mut records);
@@ -121,7 +120,7 @@ impl Sweeper for ServiceSweeper<'_> {
             complain(&format!("interrupted: {done} of {planned} runs were written to {out}\n"));
             return Ok(Exit::Interrupted);
         }
-        Ok(output.exit(verdict(&self.verdicts)))
+        Ok(output.exit(conclude(report.decide())))
     }
 }
 
@@ -185,7 +184,7 @@ fn write_replays(
     let Request { args, scenario, .. } = *request;
     let program = scenario.registry.program();
     let demand = demand_of(scenario);
-    let directory = &args.out.join("points");
+    let directory = &args.out.join(POINTS);
     let file = path_word(&scenario.path);
     let mut down =
         args.for_ns.map_or(String::new(), |ns| format!(" --for {}", format_duration(ns)));

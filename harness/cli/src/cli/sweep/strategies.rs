@@ -3,6 +3,7 @@
 
 use super::{Request, Session, Sweeper, fault_kinds, write_scenario};
 use crate::cli::args::{Format, SweepArgs};
+use crate::cli::conclusion::conclude;
 use crate::cli::exit::Exit;
 use crate::cli::folder::Folder;
 use crate::cli::output::{Output, UsageError, complain, screen, wrong};
@@ -13,17 +14,21 @@ use aftermath_core::faults;
 use aftermath_core::seed::Seed;
 use aftermath_record::files::versioned_jsonl;
 use aftermath_record::record::Status;
+use aftermath_record::success::{Completeness, Standing, decide};
 use aftermath_record::words::{distinct, plural};
+use aftermath_reports::own_files::POINTS;
 use aftermath_reports::sweep::{SweepCell, rows_max, table};
-use aftermath_reports::write::write_sweep;
+use aftermath_reports::write::{ResultKind, write_sweep};
 use aftermath_runner::dataflow::drawn::drawn_case;
 use aftermath_runner::dataflow::plan::RunPlan;
 use aftermath_runner::dataflow::sweep::{
     Faults, Lengths, Sweep, Swept, SweptRun, Verdict, part, written,
 };
+use aftermath_runner::judge::expect::accepts_loss;
 use aftermath_runner::judge::record::{demand_of, path_word};
 use aftermath_runner::plan::settled;
 use aftermath_scenario::config::{AnyCase, Case, Expect, FaultConfig};
+use aftermath_scenario::sections::SinkKind;
 use aftermath_scenario::{Heading, write_faults};
 use aftermath_systems::claim::FaultKind;
 use aftermath_systems::options::format_duration;
@@ -51,7 +56,8 @@ pub struct StrategySweeper<'a> {
     unreached: u64,
     /// Runs whose two verdicts differ.
     disagreements: Vec<String>,
-    is_inconclusive: bool,
+    /// How each case stands.
+    standings: Vec<Standing>,
 }
 
 impl Sweeper for StrategySweeper<'_> {
@@ -59,9 +65,8 @@ impl Sweeper for StrategySweeper<'_> {
         self.cases.len()
     }
 
-    fn make_folders(&self) -> Result<Vec<Folder>, UsageError> {
-        let out = &self.request.args.out;
-        Ok(vec![Folder::make(&out.join("points"))?, Folder::make(out)?.locked(out)?])
+    fn result_kind(&self) -> ResultKind {
+        ResultKind::Sweep
     }
 
     fn progress_bar(&self) -> ProgressBar {
@@ -98,6 +103,15 @@ impl Sweeper for StrategySweeper<'_> {
             let _ = writeln!(self.accounts, "  these are the runs of shard {shard} only");
         }
         self.add(&sweep, &swept, &systems)?;
+        let loss = self.unaccepted_loss(&sweep, &swept);
+        if let Some(run) = loss {
+            session.print(&self.describe_loss(
+                &sweep,
+                &swept,
+                written(&systems, &run.failures, sweep.lengths),
+            )?);
+        }
+        self.standings.push(self.standing(&swept, loss.is_some()));
         Ok(!swept.interrupted)
     }
 
@@ -132,7 +146,7 @@ impl Sweeper for StrategySweeper<'_> {
             complain(&format!("interrupted: {} done and written to {out}\n", plural(runs, "run")));
             return Ok(Exit::Interrupted);
         }
-        if self.cells.is_empty() && !self.is_inconclusive {
+        if self.cells.is_empty() && !self.standings.contains(&Standing::Inconclusive) {
             let why = if args.second && self.runs == 0 {
                 "no pair of failures was injected"
             } else {
@@ -146,9 +160,7 @@ impl Sweeper for StrategySweeper<'_> {
             complain(&format!("nothing ran: {why}; {raise}choose other --faults\n"));
             return Ok(Exit::NothingRan);
         }
-        let broken = self.cells.iter().any(|cell| cell.tally.broken > 0);
-        let unbroken = if self.is_inconclusive { Exit::Inconclusive } else { Exit::Held };
-        Ok(output.exit(if broken { Exit::Broken } else { unbroken }))
+        Ok(output.exit(conclude(decide(Completeness::Whole, self.standings.iter().copied()))))
     }
 }
 
@@ -166,13 +178,64 @@ impl<'a> StrategySweeper<'a> {
             accounts: String::new(),
             unreached: 0,
             disagreements: Vec::new(),
-            is_inconclusive: false,
+            standings: Vec::new(),
         })
     }
 
     fn apply_demand(&self, verdict: &mut Verdict) {
         if let Some(demanded) = self.request.args.demand.guarantee {
             verdict.demand(&demanded.guarantee());
+        }
+    }
+
+    /// The verdicts of the runs that count. With `--faults`, a failure without effect does not.
+    fn verdicts<'s>(&self, swept: &'s Swept) -> impl Iterator<Item = (&'s SweptRun, &'s Verdict)> {
+        let counts_all = self.faults.is_default();
+        let runs = swept.found.iter().filter(move |run| counts_all || !run.is_void());
+        runs.filter_map(|run| Some((run, run.verdict.as_ref()?)))
+    }
+
+    /// The first run that keeps its claim, but loses data behind a transactional sink although the user
+    /// has not accepted that. Runs that are not covered are only counted, as those of a swarm are.
+    fn unaccepted_loss<'s>(&self, sweep: &Sweep, swept: &'s Swept) -> Option<&'s SweptRun> {
+        let is_accepted = accepts_loss(sweep.case.into())
+            || self.request.args.demand.guarantee.is_some_and(|demanded| demanded.guarantee().gap);
+        if is_accepted || sweep.case.config.cluster.sink.kind != SinkKind::Transactional {
+            return None;
+        }
+        let mut verdicts = self.verdicts(swept);
+        verdicts.find(|(_, it)| it.status == Status::Held && it.observed.gap).map(|(run, _)| run)
+    }
+
+    /// Names such a run with a command that repeats it. It writes its scenario.
+    fn describe_loss(
+        &self,
+        sweep: &Sweep,
+        swept: &Swept,
+        failures: Vec<FaultConfig>,
+    ) -> Result<String, UsageError> {
+        let Case { strategy, name, .. } = sweep.case;
+        let file = format!("{strategy}-loss-{}", self.standings.len() + 1);
+        let command = self.save_run(sweep, swept, failures, &file)?;
+        Ok(format!(
+            "{strategy} loses data behind its transactional sink in case {name}:\n    {command}\n\n"
+        ))
+    }
+
+    /// How a case stands. A run that is not covered has held if it has met a demanded guarantee.
+    fn standing(&self, swept: &Swept, has_unaccepted_loss: bool) -> Standing {
+        let has = |status| self.verdicts(swept).any(|(_, verdict)| verdict.status == status);
+        let has_demand = self.request.args.demand.guarantee.is_some();
+        if has(Status::Broken) {
+            Standing::Broken
+        } else if has_unaccepted_loss {
+            Standing::UnacceptedLoss
+        } else if swept.inconclusive().is_some() {
+            Standing::Inconclusive
+        } else if has(Status::Held) || has_demand && has(Status::NotCovered) {
+            Standing::Held
+        } else {
+            Standing::Neutral
         }
     }
 
@@ -212,7 +275,9 @@ impl<'a> StrategySweeper<'a> {
         name: &str,
     ) -> Result<String, UsageError> {
         let Request { args, scenario, .. } = *self.request;
-        let path = args.out.join("points").join(format!("{name}.toml"));
+        let folder = args.out.join(POINTS);
+        let _folder = Folder::make(&folder)?;
+        let path = folder.join(format!("{name}.toml"));
         write_replay(sweep, swept, failures, &path)?;
         let path = path_word(&path.to_string_lossy());
         Ok(format!("{} run {path}{}", scenario.registry.program(), demand_of(scenario)))
@@ -223,7 +288,6 @@ impl<'a> StrategySweeper<'a> {
         let scenario = self.request.scenario;
         self.runs += swept.found.len() as u64;
         self.unreached += swept.found.iter().filter(|found| never_came(found)).count() as u64;
-        self.is_inconclusive |= swept.inconclusive().is_some();
         let label = sweep.case.strategy.clone();
         let faults = |found: &SweptRun| written(systems, &found.failures, sweep.lengths);
         for found in &swept.found {

@@ -31,7 +31,7 @@ use aftermath_judge::record::RunId;
 use aftermath_judge::steps::Roles;
 use aftermath_judge::threads::in_order;
 use aftermath_record::history::kind;
-use aftermath_record::program_steps::{ProgramSteps, StepFault};
+use aftermath_record::program_steps::{ProgramSteps, StepFault, SweepPlan};
 use aftermath_record::record::{Record, Status};
 use aftermath_record::words::step_run::WHILE_IDLE;
 use aftermath_scenario::config::{Expect, Scenario, ServiceCase, ServiceConfig};
@@ -50,7 +50,7 @@ pub struct CaseSweep<'a> {
     scenario: &'a Scenario,
     /// It has the faults that stay in every run, and no expectation: that is about the written run.
     case: ServiceCase,
-    spec: &'a ClusterSpec,
+    pub spec: &'a ClusterSpec,
     seed: u64,
     settings: CaseSweepSettings,
     /// Whether the case has faults that the runs leave out.
@@ -76,6 +76,14 @@ impl CaseSurvey {
     /// The hash of the system calls of the first run.
     pub fn trace_hash(&self) -> &str {
         &self.record.trace_hash
+    }
+
+    /// The table of its plan, if the run without faults has held and no timer is left to survey.
+    pub fn complete_plan(&self) -> Option<&SweepPlan> {
+        let table = &self.plan.table;
+        let is_complete =
+            self.timers.is_empty() && table.unsurveyed_timers == 0 && !table.has_failed_survey;
+        (self.record.status == Status::Held && is_complete).then_some(table)
     }
 
     /// Whether the run without faults has held, and has no step to try.

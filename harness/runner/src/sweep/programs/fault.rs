@@ -123,10 +123,13 @@ pub struct SweepScope {
 impl SweepScope {
     /// Whether the step with this name is to be swept.
     pub fn selects(&self, step: &str) -> bool {
-        let shared = without_operation(step).unwrap_or_default();
-        let is_named = |part: &String| step.contains(part) || shared.contains(part);
-        self.steps.is_empty() || self.steps.iter().any(is_named)
+        self.steps.is_empty() || self.steps.iter().any(|part| step_matches(step, part))
     }
+}
+
+/// Whether a value of `--step` selects the step with this name.
+pub fn step_matches(step: &str, part: &str) -> bool {
+    step.contains(part) || without_operation(step).unwrap_or_default().contains(part)
 }
 
 /// One fault at one point.

@@ -14,6 +14,7 @@
 //! | What is the plan, from those four? | `plan` |
 //! | Where does a second fault come? | `recovery` |
 //! | What is left out? | `not_tried` |
+//! | Which options select nothing? | `unmatched` |
 //! | Which planned runs does this command make? | `share` |
 //! | Which come first? | `order`, with `impact` |
 //! | How is the place of a fault named? | `place` |
@@ -47,6 +48,7 @@ mod survey;
 #[cfg(test)]
 mod tests;
 mod twins;
+mod unmatched;
 
 use crate::explore::interrupt::INTERRUPTED;
 use crate::explore::real_runs::RealRuns;
@@ -73,6 +75,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Mutex;
 use std::sync::atomic::Ordering;
+pub use unmatched::UnmatchedOption;
 
 /// The sweep of the selected cases of a scenario.
 pub struct ProgramSweep<'a> {
@@ -227,6 +230,15 @@ impl<'a> ProgramSweep<'a> {
             });
         }
         Some(surveyed)
+    }
+
+    /// A value of an option that selects no run. That is unknown while a plan lacks steps.
+    pub fn unmatched_option(&self, cases: &[SurveyedCase]) -> Option<UnmatchedOption> {
+        let mut plans = Vec::new();
+        for (sweep, case) in self.cases.iter().zip(cases) {
+            plans.push((sweep.spec, case.survey.complete_plan()?));
+        }
+        unmatched::first_unmatched(&self.options, &plans)
     }
 
     /// Takes over the runs of the previous sweep in the folder, if it was cut short and nothing has

@@ -1,0 +1,48 @@
+//! A comparison does not pass while a column differs that is neither compared nor ignored.
+
+use super::compare;
+
+const EXPECTED: &str = "id,amount,offset\n1,5,70\n2,8,71\n";
+
+#[track_caller]
+fn assert_exits(expected: &str, observed: &str, options: &str, code: i32) -> String {
+    let options = format!("--guarantee exactly-once {options}");
+    compare(expected, observed, &Vec::from_iter(options.split_whitespace())).exits(code).unwrapped()
+}
+
+#[test]
+fn a_column_that_differs_must_be_compared_or_ignored() {
+    let observed = "id,amount,offset\n1,5.0,80\n2,9,81\n";
+    let told = assert_exits(EXPECTED, observed, "", 3);
+    assert!(told.contains("the columns `amount`, `offset` differ"), "{told}");
+    assert_exits(EXPECTED, observed, "--ignore offset", 3);
+    assert_exits(EXPECTED, observed, "--value amount", 1);
+    assert_exits(EXPECTED, observed, "--ignore amount,offset", 0);
+    assert_exits(EXPECTED, observed, "--ignore *", 0);
+    compare(EXPECTED, observed, &[]).exits(3);
+    assert_exits(EXPECTED, EXPECTED, "", 0);
+}
+
+#[test]
+fn naming_one_value_does_not_hide_the_other_columns() {
+    let observed = "id,amount,offset\n1,5,80\n2,8,81\n";
+    let told = assert_exits(EXPECTED, observed, "--value amount", 3);
+    assert!(told.contains("the column `offset` differs"), "{told}");
+    assert_exits(EXPECTED, observed, "--value amount --ignore offset", 0);
+}
+
+#[test]
+fn a_column_that_is_missing_differs_and_an_added_one_does_not() {
+    assert_exits(EXPECTED, "id,offset\n1,70\n2,71\n", "", 3);
+    assert_exits(EXPECTED, "ID,AMOUNT,OFFSET,PARTITION\n1,5,70,0\n2,8,71,3\n", "", 0);
+}
+
+#[test]
+fn a_key_that_only_a_late_row_has_is_not_overlooked() {
+    let rows = String::from_iter((0..5_000).map(|id| format!("{{\"id\":{id}}}\n")));
+    let [expected, observed] = [7, 9].map(|it| format!("{rows}{{\"id\":5000,\"refund\":{it}}}\n"));
+    let told = assert_exits(&expected, &observed, "", 3);
+    assert!(told.contains("the column `refund` was not checked"), "{told}");
+    assert_exits(&expected, &observed, "--value refund", 1);
+    assert_exits(&expected, &observed, "--ignore refund", 0);
+}
