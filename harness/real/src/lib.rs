@@ -1,6 +1,6 @@
 //! Runs message queues and clusters as real processes on this machine, and injects faults.
 //!
-//! The two backends do not use each other. Their runs are judged like those of a service: see
+//! The backends share the checks in `cluster/machine/`. Their runs are judged like those of a service: see
 //! [`aftermath_core::hosts`].
 //!
 //! | module | contents |

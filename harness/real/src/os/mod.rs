@@ -8,6 +8,7 @@
 //! | `installed.rs` | finds installed programs |
 //! | `user.rs` | enters a user namespace |
 //! | `mounts.rs` | mounts, overlays, and a /dev and a /proc for a sandbox |
+//! | `netlink.rs` | sets up network interfaces |
 //! | `cache.rs` | adds entries to the cache |
 //! | `delays.rs` | measures how busy the machine is |
 
@@ -17,6 +18,7 @@ pub mod guard;
 pub mod identity;
 pub mod installed;
 pub mod mounts;
+pub mod netlink;
 mod orphans;
 pub mod process;
 pub mod spawn;

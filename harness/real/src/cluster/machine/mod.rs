@@ -76,6 +76,11 @@ pub fn check_for_sweep(folder: &Path) -> Result<String, String> {
     lacks.message("a sweep", || true).map_or(Ok(format!("{NOTHING_IS_MISSING}{caveat}")), Err)
 }
 
+/// The message for a machine on which the sandbox of an engine has failed with the error `why`.
+pub fn explain_for_engine(why: &str) -> String {
+    lack::listed("an engine", &[namespaces::explain(why, &settings::Settings::read())])
+}
+
 struct Lacks {
     of_namespaces: Option<Lack>,
     of_tracing: Option<Lack>,

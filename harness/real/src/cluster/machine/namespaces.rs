@@ -43,7 +43,7 @@ pub fn lack() -> Result<Option<Lack>> {
 }
 
 /// `why` is the error of the sandbox.
-fn explain(why: &str, settings: &Settings) -> Lack {
+pub(super) fn explain(why: &str, settings: &Settings) -> Lack {
     if why == sandbox::NO_VETH {
         return Lack {
             what: "The kernel has no veth links, which connect the nodes.".to_string(),

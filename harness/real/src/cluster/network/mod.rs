@@ -8,15 +8,13 @@
 //! |---|---|
 //! | `switch` | decides who gets a frame, and when; faults of links are its rules |
 //! | `frame` | reads Ethernet frames |
-//! | `netlink` | asks the kernel for links and addresses |
 
 mod frame;
-mod netlink;
 pub mod switch;
 
 use super::threads::Lock;
 use super::virtual_time::orders::Order;
-use netlink::{Netlink, Peer};
+use crate::os::netlink::{Netlink, Peer};
 use nix::errno::Errno;
 use nix::ifaddrs::getifaddrs;
 use nix::libc::PACKET_OUTGOING;

@@ -39,7 +39,7 @@ pub mod trust;
 use crate::error::{Error, Result};
 use crate::os::guard::{Guard, remove_folder};
 use crate::os::process::Process;
-use crate::os::spawn::subprocess;
+use crate::os::spawn::{close_inherited, subprocess};
 use crate::os::user;
 use aftermath_core::cluster::{Blindness, ClusterSpec, Control};
 use aftermath_core::dependencies::of_command;
@@ -55,7 +55,6 @@ use prepared::Entry;
 use start::StartRequest;
 use std::fs::File;
 use std::io;
-use std::os::fd::RawFd;
 use std::path::Path;
 use std::process::Stdio;
 use std::time::Instant;
@@ -345,18 +344,4 @@ pub fn main() -> io::Result<()> {
         Some(code) => std::process::exit(code),
         None => Err(io::Error::other("the controller was killed")),
     }
-}
-
-/// Closes what the caller of aftermath has left open, as `time -o` and `flock` do. Such a file would
-/// count as data of each node, and a socket would lead out of the sandbox.
-fn close_inherited() -> io::Result<()> {
-    let listed = std::fs::read_dir("/proc/self/fd")?.collect::<io::Result<Vec<_>>>()?;
-    let numbers = listed.into_iter().filter_map(|entry| entry.file_name().to_str()?.parse().ok());
-    // One of them is that of the listing, which is closed by now.
-    for descriptor in Vec::<RawFd>::from_iter(numbers) {
-        if descriptor > nix::libc::STDERR_FILENO {
-            let _ = nix::unistd::close(descriptor);
-        }
-    }
-    Ok(())
 }

@@ -3,15 +3,13 @@
 use super::exchange::{self, FILES, Job, Response};
 use crate::isolation;
 use crate::os::mounts;
-use crate::os::spawn::subprocess;
+use crate::os::netlink::Netlink;
+use crate::os::spawn::{close_inherited, subprocess};
 use crate::os::user;
-use nix::libc;
+use nix::net::if_::if_nametoindex;
 use nix::sched::CloneFlags;
-use nix::sys::socket::{AddressFamily, MsgFlags, SockFlag, SockProtocol, SockType};
-use nix::sys::socket::{recv, send, socket};
 use nix::sys::wait::{WaitStatus, wait};
 use std::ffi::{OsStr, OsString};
-use std::os::fd::{AsRawFd, RawFd};
 use std::path::Path;
 use std::process::{Stdio, exit};
 use std::{env, fs, io, thread};
@@ -52,7 +50,7 @@ pub fn first_process(mut arguments: impl Iterator<Item = OsString>) -> io::Resul
     }
     let folder = env::current_dir()?;
     let request = exchange::read_request(&folder)?;
-    start_loopback()?;
+    Netlink::open()?.set_up(if_nametoindex("lo")?)?;
     mounts::prepare_sandbox()?;
     continue_pids_after(&arguments.next().unwrap_or_default())?;
     fs::create_dir(COVER)?;
@@ -103,34 +101,4 @@ fn continue_pids_after(pid: &OsStr) -> io::Result<()> {
             "cannot write {LAST_PID}: {error}; use a kernel with CONFIG_CHECKPOINT_RESTORE"
         ))
     })
-}
-
-/// Sets the loopback interface up, which has index 1 in a new network namespace. See rtnetlink(7).
-fn start_loopback() -> io::Result<()> {
-    let (family, protocol) = (AddressFamily::Netlink, SockProtocol::NetlinkRoute);
-    let netlink = socket(family, SockType::Raw, SockFlag::SOCK_CLOEXEC, protocol)?;
-    let flags = (libc::NLM_F_REQUEST | libc::NLM_F_ACK) as u16;
-    let kind = libc::RTM_NEWLINK.to_ne_bytes();
-    let header = [&32u32.to_ne_bytes()[..], &kind, &flags.to_ne_bytes(), &[0; 8]].concat();
-    let link = [0, 1, libc::IFF_UP, libc::IFF_UP].map(i32::to_ne_bytes).concat();
-    send(netlink.as_raw_fd(), &[header, link].concat(), MsgFlags::empty())?;
-    let mut reply = [0; 20];
-    recv(netlink.as_raw_fd(), &mut reply, MsgFlags::empty())?;
-    let [.., a, b, c, d] = reply;
-    match i32::from_ne_bytes([a, b, c, d]) {
-        0 => Ok(()),
-        error => Err(io::Error::from_raw_os_error(-error)),
-    }
-}
-
-/// Closes what the caller of aftermath has left open, which would lead out of the sandbox.
-fn close_inherited() -> io::Result<()> {
-    let listed = fs::read_dir("/proc/self/fd")?.collect::<io::Result<Vec<_>>>()?;
-    let numbers = listed.into_iter().filter_map(|entry| entry.file_name().to_str()?.parse().ok());
-    for descriptor in Vec::<RawFd>::from_iter(numbers) {
-        if descriptor > libc::STDERR_FILENO {
-            let _ = nix::unistd::close(descriptor);
-        }
-    }
-    Ok(())
 }

@@ -29,7 +29,6 @@ use exchange::{FILES, Job, Request, Response};
 use std::fs::{self, Permissions};
 use std::io;
 use std::os::unix::fs::PermissionsExt;
-use std::path::Path;
 use std::sync::OnceLock;
 
 const LOG: &str = "sandbox.txt";
@@ -46,11 +45,7 @@ pub fn probe() -> Result<()> {
         let output = fs::read_to_string(guard.folder().join(LOG)).unwrap_or_default();
         // A seccomp filter may kill the caller of `unshare`, which then writes nothing.
         let why = if output.is_empty() { end.to_string() } else { output.trim_end().to_string() };
-        let mut message = format!("this machine cannot isolate the runs of an engine: {why}");
-        if let Err(lacks) = machine::check_for_sweep(Path::new("/")) {
-            message += &format!("\n\nThey need the same namespaces as a sweep, and {lacks}");
-        }
-        Err(Error::Setup(message))
+        Err(Error::Setup(machine::explain_for_engine(&why)))
     };
     RESULT.get_or_init(attempt).clone()
 }
