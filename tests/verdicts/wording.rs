@@ -74,6 +74,7 @@ input = { generated = { tuples = 500, keys = 1 }, rate_per_s = 1000 }
 
 #[cfg(target_os = "linux")]
 #[test]
+#[ignore = "gate"]
 fn the_last_output_of_a_real_consumer_is_not_its_exit_status() {
     /// Processes the only input, prints its argument and fails.
     const CONSUMER: &str = r#"

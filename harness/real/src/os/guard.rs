@@ -5,9 +5,9 @@
 
 use crate::os::identity::Identity;
 use crate::os::spawn::subprocess;
-use std::fs::Permissions;
+use std::fs::{DirBuilder, Permissions};
 use std::io::{self, BufRead, BufReader, Write};
-use std::os::unix::fs::PermissionsExt;
+use std::os::unix::fs::{DirBuilderExt, PermissionsExt};
 use std::path::{Path, PathBuf};
 use std::process::{Child, ChildStdin, Stdio};
 use std::time::Duration;
@@ -115,12 +115,13 @@ fn unlock_and_list(folder: &Path, files: &mut Vec<PathBuf>) {
     }
 }
 
-/// Creates an empty temporary folder.
+/// Creates an empty temporary folder. Other users must reach neither the sockets of a run nor its copies
+/// of the user's files.
 pub fn new_folder() -> io::Result<PathBuf> {
     for number in 0.. {
         let name = format!("aftermath-real-{}-{number}", std::process::id());
         let folder = std::env::temp_dir().join(name);
-        match std::fs::create_dir(&folder) {
+        match DirBuilder::new().mode(0o700).create(&folder) {
             Err(error) if error.kind() == io::ErrorKind::AlreadyExists => {}
             made => return made.map(|()| folder),
         }
