@@ -1,6 +1,7 @@
 //! Scripts as inputs and outputs.
 
 use crate::connector::{Connector, Context, SendError, cannot_show, cannot_take};
+use crate::limits::{MESSAGE, TEXT};
 use crate::rows;
 use aftermath_core::application::{Destination, Message, Row, Source};
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
@@ -22,6 +23,9 @@ const SHOWN_LINES: usize = 5;
 
 /// The most characters of each of those lines.
 const SHOWN_LINE_LENGTH: usize = 300;
+
+/// Those lines are taken from this many bytes at the end.
+const SEARCHED_BYTES: usize = 64 << 10;
 
 pub struct Scripts {
     timeout: Duration,
@@ -51,6 +55,7 @@ impl Scripts {
                     ErrorKind::TimedOut => {
                         format!("the command did not end within {:?}", self.timeout)
                     }
+                    ErrorKind::FileTooLarge => format!("the command prints too much: {error}"),
                     _ => format!("cannot talk to the command: {error}"),
                 }
             }
@@ -79,7 +84,9 @@ impl Connector for Scripts {
             return Err(cannot_show(source));
         };
         let child = start(script, &BTreeMap::new())?;
-        Ok(rows::from_document(&rows::decoded(&self.finish(child, b"")?)))
+        let printed = self.finish(child, b"")?;
+        TEXT.check(printed.len())?;
+        rows::from_document(&rows::decoded(&printed))
     }
 }
 
@@ -111,7 +118,7 @@ fn time_left(deadline: Instant) -> io::Result<Duration> {
 }
 
 fn with_last_lines(problem: String, stderr: &[u8]) -> String {
-    let text = String::from_utf8_lossy(stderr);
+    let text = String::from_utf8_lossy(&stderr[stderr.len().saturating_sub(SEARCHED_BYTES)..]);
     let lines: Vec<&str> = text.trim().lines().collect();
     let last = &lines[lines.len().saturating_sub(SHOWN_LINES)..];
     let shown: Vec<String> =
@@ -203,7 +210,7 @@ impl Capture {
                 length => self.bytes.extend_from_slice(&buffer[..length]),
             }
         }
-        Ok(())
+        MESSAGE.check(self.bytes.len())
     }
 }
 

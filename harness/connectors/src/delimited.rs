@@ -3,9 +3,11 @@
 //! A line that is taken for the wrong one of these shows as a lost or duplicated row as soon as a
 //! restart begins a second file.
 
+use crate::limits::{COLUMN_NAMES, COLUMNS, ROWS};
 use crate::rows;
 use aftermath_core::application::{Row, Table};
 use aftermath_core::ids::is_hex_id;
+use std::collections::BTreeMap;
 use std::io;
 
 /// The most lines above a header.
@@ -18,11 +20,12 @@ pub const CSV_DELIMITERS: &[u8] = b",;\t";
 /// Cells without a header get names such as `column_4`.
 pub fn read(bytes: &[u8], delimiters: &[u8], named: &[String]) -> io::Result<Vec<Row>> {
     // Excel takes its delimiter from this line.
-    if let [b's', b'e', b'p', b'=', delimiter, rest @ ..] = bytes
-        && matches!(rest, [] | [b'\r' | b'\n', ..])
-    {
-        return read(rest, &[*delimiter], named);
-    }
+    let (bytes, delimiters) = match bytes {
+        [b's', b'e', b'p', b'=', delimiter, rest @ ..] if rest.first().is_none_or(is_line_end) => {
+            (rest, std::slice::from_ref(delimiter))
+        }
+        _ => (bytes, delimiters),
+    };
     let bytes = without_title(bytes, delimiters, named);
     let mut records = parse(bytes, delimiter_of(first_line(bytes), delimiters))?;
     let has_header = records.first().is_some_and(|cells| is_header(cells, named));
@@ -34,9 +37,26 @@ pub fn read(bytes: &[u8], delimiters: &[u8], named: &[String]) -> io::Result<Vec
     while columns.len() < width {
         columns.push(format!("column_{}", columns.len() + 1));
     }
+    ROWS.check(records.len())?;
+    let names = records.iter().flat_map(|cells| &columns[..cells.len()]);
+    COLUMN_NAMES.check(names.map(String::len).sum())?;
+    number_namesakes(&mut columns);
     let records = records.into_iter().map(|cells| cells.into_iter().map(Some).collect());
     let records = records.collect();
     Ok(Table { columns, records }.into_rows().collect())
+}
+
+/// Calls the second column `id` `id_2`. A table does so too, but takes a time that is quadratic in
+/// the number of namesakes, and a spreadsheet may pad a header with thousands of empty names.
+fn number_namesakes(columns: &mut [String]) {
+    let mut counts: BTreeMap<String, usize> = BTreeMap::new();
+    for name in columns {
+        let count = counts.entry(name.clone()).or_default();
+        *count += 1;
+        if *count > 1 {
+            *name = format!("{name}_{count}");
+        }
+    }
 }
 
 fn parse(bytes: &[u8], delimiter: u8) -> io::Result<Vec<Vec<String>>> {
@@ -45,7 +65,11 @@ fn parse(bytes: &[u8], delimiter: u8) -> io::Result<Vec<Vec<String>>> {
         builder.delimiter(delimiter).has_headers(false).flexible(true).from_reader(bytes);
     let mut records = Vec::new();
     for record in reader.byte_records() {
-        records.push(record?.iter().map(rows::text_of).collect());
+        let record = record?;
+        COLUMNS.check(record.len())?;
+        // The first record may be a header.
+        ROWS.check(records.len())?;
+        records.push(record.iter().map(rows::text_of).collect());
     }
     Ok(records)
 }

@@ -5,11 +5,12 @@
 //! its damage beside the rows that are left.
 
 use crate::delimited::{self, CSV_DELIMITERS};
+use crate::limits::TEXT;
 use crate::rows;
 use aftermath_core::application::Row;
 use aftermath_tables::packed::{Unpacked, is_gzip, is_parquet, unpack_gzip, unpack_parquet};
+use std::io;
 use std::path::Path;
-use std::{fs, io};
 
 pub struct FileRows {
     pub rows: Vec<Row>,
@@ -19,19 +20,30 @@ pub struct FileRows {
 
 /// `named` are the columns that the output names.
 pub fn read_file(path: &Path, named: &[String]) -> io::Result<FileRows> {
-    let bytes = fs::read(path)?;
+    from_bytes(&TEXT.read_file(path)?, path, named)
+}
+
+/// The rows of the file at `path`, which has these bytes.
+pub fn from_bytes(bytes: &[u8], path: &Path, named: &[String]) -> io::Result<FileRows> {
     let own = extension(path);
-    if own == "parquet" || is_parquet(&bytes) {
-        let Unpacked { text, damage } = unpack_parquet(bytes).map_err(|problem| {
-            io::Error::other(format!("{}: {}", problem.message, problem.help.unwrap_or_default()))
-        })?;
-        return Ok(FileRows { rows: rows::from_lines(&text), damage });
+    if own == "parquet" || is_parquet(bytes) {
+        let Unpacked { text, damage } =
+            unpack_parquet(bytes.to_vec(), TEXT.max).map_err(|problem| {
+                io::Error::other(format!(
+                    "{}: {}",
+                    problem.message,
+                    problem.help.unwrap_or_default()
+                ))
+            })?;
+        TEXT.check(text.len())?;
+        return Ok(FileRows { rows: rows::from_lines(&text)?, damage });
     }
     let has_gzip_name = matches!(own.as_str(), "gz" | "gzip");
-    if !has_gzip_name && !is_gzip(&bytes) {
-        return Ok(FileRows { rows: from_text(&bytes, &own, named)?, damage: None });
+    if !has_gzip_name && !is_gzip(bytes) {
+        return Ok(FileRows { rows: from_text(bytes, &own, named)?, damage: None });
     }
-    let Unpacked { text, damage } = unpack_gzip(&bytes);
+    let Unpacked { text, damage } = unpack_gzip(bytes, TEXT.max);
+    TEXT.check(text.len())?;
     if is_gzip(&text) || is_parquet(&text) {
         return Err(unknown_format());
     }
@@ -54,9 +66,9 @@ fn from_text(written: &[u8], extension: &str, named: &[String]) -> io::Result<Ve
     match extension {
         "csv" => delimited::read(&bytes, CSV_DELIMITERS, named),
         "tsv" => delimited::read(&bytes, b"\t", named),
-        "json" => Ok(rows::from_document(&bytes)),
+        "json" => rows::from_document(&bytes),
         "avro" | "orc" | "tar" | "tgz" | "zst" => Err(unknown_format()),
-        _ => Ok(rows::from_lines(&bytes)),
+        _ => rows::from_lines(&bytes),
     }
 }
 

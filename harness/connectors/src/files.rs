@@ -6,6 +6,7 @@
 use crate::connector::{Connector, Context, cannot_show};
 use crate::file_contents::read_contents;
 use crate::file_rows::{FileRows, read_file};
+use crate::limits::RowTally;
 use crate::pattern;
 use aftermath_core::application::cells::{FILE, TORN};
 use aftermath_core::application::masks::ANY;
@@ -78,15 +79,18 @@ impl Files {
             return Err(cannot_show(source));
         };
         let (mut all, mut torn) = (Vec::new(), Vec::new());
+        let mut tally = RowTally::default();
         for path in self.matching(pattern)? {
-            if self.is_discovered {
-                let rows = read_contents(&path, &self.shown(&path));
-                all.extend(rows.map_err(|error| unreadable(&path, error))?);
-                continue;
-            }
+            let shown = self.shown(&path);
+            let read = if self.is_discovered {
+                read_contents(&path, &shown).map(|rows| FileRows { rows, damage: None })
+            } else {
+                read_file(&path, &self.named)
+            };
             let FileRows { mut rows, damage } =
-                read_file(&path, &self.named).map_err(|error| unreadable(&path, error))?;
-            if pattern.contains('*') {
+                read.map_err(|error| unreadable(shown.as_ref(), error))?;
+            tally.add(&rows).map_err(|error| unreadable(pattern.as_ref(), error))?;
+            if pattern.contains('*') && !self.is_discovered {
                 let file = self.kind_of_file(&path);
                 for row in &mut rows {
                     row.insert(FILE.to_string(), file.clone());

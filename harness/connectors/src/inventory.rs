@@ -1,9 +1,10 @@
 //! Lists all stores of an application, and says which of them its inputs and outputs name.
 
 use crate::connector::{Connector, Context};
-use crate::file_contents::read_contents;
+use crate::file_contents::{digest_of, read_contents};
 use crate::file_list::FileList;
 use crate::files::{Files, SHARED_PREFIX};
+use crate::limits::is_exceeded;
 use crate::pattern;
 use crate::sql::postgres::split_database;
 use crate::sql::sqlite::Sqlite;
@@ -14,7 +15,7 @@ use aftermath_core::cluster::ClusterSpec;
 use aftermath_core::ids;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::File;
-use std::io::{ErrorKind, Read};
+use std::io::{self, ErrorKind, Read};
 use std::path::Path;
 
 const SQLITE_MAGIC: &[u8; 16] = b"SQLite format 3\0";
@@ -89,7 +90,11 @@ struct Stores {
 fn add(all: &mut Stores, store: Store) {
     let places = all.places.entry((store.on.clone(), store.name.clone())).or_default();
     match places.iter().find(|place| all.list[**place].source == store.source) {
-        Some(place) => all.list[*place].add(&store),
+        Some(place) => {
+            let known = &mut all.list[*place];
+            known.add(&store);
+            known.error = known.error.take().or(store.error);
+        }
         None => {
             places.push(all.list.len());
             all.list.push(store);
@@ -117,6 +122,7 @@ fn stores_of(
         match read_contents(path, shown) {
             Ok(rows) => stores.push(Store::of_rows(&name, Source::Files(name.clone()), &rows)),
             Err(error) if error.kind() == ErrorKind::NotFound => {}
+            Err(error) if is_exceeded(&error) => stores.push(too_large(&name, path, &error)),
             Err(error) => failures.push(format!("the file {shown} ({error})")),
         }
     }
@@ -129,6 +135,16 @@ fn stores_of(
         stores.extend(listed(&mut Sqlite::new(output, file, context), file, failures));
     }
     stores
+}
+
+/// The store of a file whose rows exceed a limit. Its digest still shows whether the inputs change it.
+/// A file that is too large even for that always counts as changed.
+fn too_large(name: &str, path: &Path, why: &io::Error) -> Store {
+    let (rows, error) = match digest_of(path) {
+        Ok(digest) => (vec![digest], why.to_string()),
+        Err(error) => (Vec::new(), error.to_string()),
+    };
+    Store { error: Some(error), ..Store::of_rows(name, Source::Files(name.to_string()), &rows) }
 }
 
 fn is_sqlite(path: &Path) -> bool {

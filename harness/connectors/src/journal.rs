@@ -1,9 +1,10 @@
 //! The file in which a stand-in keeps what has had an effect, with one entry of JSON on each line.
 
 use crate::files;
+use crate::limits::DATABASE;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
-use std::fs::{self, File};
+use std::fs::File;
 use std::io::{self, Write};
 use std::path::Path;
 
@@ -18,7 +19,7 @@ impl Journal {
     pub fn open<T: DeserializeOwned>(folder: &Path, name: &str) -> io::Result<(Journal, Vec<T>)> {
         let path = folder.join(name);
         let file = File::options().create(true).append(true).open(&path)?;
-        let bytes = fs::read(&path)?;
+        let bytes = DATABASE.read_file(&path)?;
         let whole = whole_lines(&bytes);
         if whole.len() < bytes.len() {
             file.set_len(whole.len() as u64)?;
@@ -41,7 +42,7 @@ impl Journal {
 
 /// The entries of such a file, for an output.
 pub fn read<T: DeserializeOwned>(path: &Path) -> io::Result<Vec<T>> {
-    let entries = fs::read(path).and_then(|bytes| parse(whole_lines(&bytes)));
+    let entries = DATABASE.read_file(path).and_then(|bytes| parse(whole_lines(&bytes)));
     entries.map_err(|error| files::unreadable(path, error))
 }
 

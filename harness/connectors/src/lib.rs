@@ -20,6 +20,7 @@
 //! | `inventory` | the list of all places that have data |
 //! | `libraries` | the places among those that belong to a known library |
 //! | `rows`, `file_rows`, `file_contents`, `delimited` | how records, files and CSV become rows |
+//! | `limits` | the most that is read of a file, a message or a query |
 //! | `login` | the arithmetic of logins, and the advice for a refused one |
 //! | `net`, `session` | sockets, and connections that stay open |
 #![cfg(target_os = "linux")]
@@ -39,6 +40,7 @@ mod http;
 mod inventory;
 mod journal;
 mod libraries;
+pub mod limits;
 mod listeners;
 mod login;
 mod net;

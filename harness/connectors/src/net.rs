@@ -1,5 +1,6 @@
 //! TCP connections whose every wait has a timeout.
 
+use crate::limits::MESSAGE;
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use rustix::net::sockopt;
 use std::cell::RefCell;
@@ -86,6 +87,7 @@ pub fn is_stale(connection: &BufReader<TcpStream>) -> bool {
 
 /// Reads a number of bytes that the other side has announced. Memory is taken only as they arrive.
 pub fn read_bytes(reader: &mut impl Read, length: u64) -> io::Result<Vec<u8>> {
+    MESSAGE.check(usize::try_from(length).unwrap_or(usize::MAX))?;
     let mut bytes = Vec::new();
     reader.take(length).read_to_end(&mut bytes)?;
     if (bytes.len() as u64) < length {

@@ -92,6 +92,9 @@ fn too_large(max: u64) -> String {
 
 /// The bytes of a file, as they are.
 pub fn bytes(path: &Path, max: u64) -> Result<Vec<u8>, String> {
+    if size(path).is_some_and(|size| size > max) {
+        return Err(too_large(max));
+    }
     let mut bytes = Vec::new();
     open(path)?.take(max + 1).read_to_end(&mut bytes).map_err(|error| error.to_string())?;
     if bytes.len() as u64 > max { Err(too_large(max)) } else { Ok(bytes) }
@@ -103,6 +106,9 @@ pub fn bytes(path: &Path, max: u64) -> Result<Vec<u8>, String> {
 /// If it cannot be read, or is no text.
 pub fn text(path: &Path, max: u64) -> Result<String, Unread> {
     let name = path.display().to_string();
+    if size(path).is_some_and(|size| size > max) {
+        return Err(Unread::File(whole(&name, too_large(max))));
+    }
     let mut chunks = chunks(path, &Progress::start(&name, size(path)), Some(&[]))?;
     let mut bytes = Vec::new();
     while chunks(&mut bytes).map_err(|wrong| content(path, wrong))? {

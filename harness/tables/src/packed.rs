@@ -24,10 +24,12 @@ pub fn is_parquet(file: &[u8]) -> bool {
     file.starts_with(PARQUET)
 }
 
-/// The contents of all members of a gzip file, up to the first damage.
-pub fn unpack_gzip(file: &[u8]) -> Unpacked {
+/// The contents of all members of a gzip file, up to the first damage. Unpacking stops once the text
+/// has more than `max` bytes, so the caller must check its length.
+pub fn unpack_gzip(file: &[u8], max: usize) -> Unpacked {
     let mut text = Vec::new();
-    let damage = match flate2::read::MultiGzDecoder::new(file).read_to_end(&mut text) {
+    let mut unpacked = flate2::read::MultiGzDecoder::new(file).take(max as u64 + 1);
+    let damage = match unpacked.read_to_end(&mut text) {
         Ok(_) => None,
         Err(error) if error.kind() == ErrorKind::UnexpectedEof => Some("it is cut off".to_string()),
         Err(error) => Some(error.to_string()),
@@ -35,19 +37,20 @@ pub fn unpack_gzip(file: &[u8]) -> Unpacked {
     Unpacked { text, damage }
 }
 
-/// The rows of a Parquet file as JSON Lines. A damaged file has none.
+/// The rows of a Parquet file as JSON Lines. A damaged file has none. `max` is as for
+/// [`unpack_gzip`].
 ///
 /// # Errors
 /// If this build does not read Parquet.
 #[cfg(feature = "parquet")]
-pub fn unpack_parquet(file: Vec<u8>) -> Result<Unpacked, Problem> {
+pub fn unpack_parquet(file: Vec<u8>, max: usize) -> Result<Unpacked, Problem> {
     let mut lines = String::new();
     let damage = if !file.ends_with(PARQUET_MARK) {
         "it has no footer".to_string()
     } else if !file.starts_with(PARQUET_MARK) {
         "it has no header".to_string()
     } else {
-        match crate::parquet::append_all(file, &mut lines) {
+        match crate::parquet::append_rows(file, &mut lines, max) {
             Ok(()) => return Ok(Unpacked { text: lines.into_bytes(), damage: None }),
             Err(problem) => problem.message,
         }
@@ -58,7 +61,7 @@ pub fn unpack_parquet(file: Vec<u8>) -> Result<Unpacked, Problem> {
 /// # Errors
 /// Always, because this build does not read Parquet.
 #[cfg(not(feature = "parquet"))]
-pub fn unpack_parquet(_: Vec<u8>) -> Result<Unpacked, Problem> {
+pub fn unpack_parquet(_: Vec<u8>, _: usize) -> Result<Unpacked, Problem> {
     let problem = Problem::new("the file is Parquet, which this build does not read");
     Err(problem.help("build aftermath with `--features parquet`"))
 }

@@ -58,14 +58,14 @@ pub fn chunks(
     }))
 }
 
-/// Appends all rows of a file in memory.
+/// Appends the rows of a file in memory, until `out` has more than `max` bytes.
 #[cfg(feature = "gzip")]
-pub fn append_all(file: Vec<u8>, out: &mut String) -> Result<(), Problem> {
+pub fn append_rows(file: Vec<u8>, out: &mut String, max: usize) -> Result<(), Problem> {
     guarded(|| {
         let reader = SerializedFileReader::new(bytes::Bytes::from(file))?;
         let schema = readable(reader.metadata().file_metadata().schema(), None)?;
         let mut rows = Rows::new(Box::new(reader), schema);
-        while rows.next(out)? {}
+        while out.len() <= max && rows.next(out)? {}
         Ok(())
     })
 }

@@ -43,7 +43,7 @@ pub fn discover(
     let idle = make(&found, &ReferenceVariation::Idle(run.length_ns))?;
     let mut changed = stores::changed_by_inputs(&run.application, &idle.application);
     found.unwatched.extend(changed.iter().filter(|it| it.is_exempt).map(|it| stores::describe(it)));
-    changed.extend(run.application.stores.iter().filter(|store| store.error.is_some()));
+    changed.extend(run.application.stores.iter().filter(|store| stores::is_opaque(store)));
     let places = places::of(changed);
     check_adjustments(application, &Vec::from_iter(places.iter().map(|it| it.name.clone())))?;
     for places::Place { name, store } in places {
@@ -52,6 +52,13 @@ pub fn discover(
             (Some(output), None) => {
                 tracing::debug!(target: "aftermath", "the inputs change {place}");
                 found.outputs.push(output);
+            }
+            (Some(output), Some(error)) if matches!(output.source, Source::Files(_)) => {
+                found.unreadable.push(format!(
+                    "{place} cannot be compared, because {error}; use smaller inputs, or if it has \
+                     no data, write {}",
+                    places::dropping_line(&name)
+                ));
             }
             (Some(_), Some(error)) => found.unreadable.push(format!(
                 "{place} cannot be read ({error}); if the inputs do not change it, write {}",

@@ -7,6 +7,7 @@ use super::stores::describe;
 use crate::rows::wording;
 use aftermath_core::application::masks::ANY;
 use aftermath_core::application::{Source, Store};
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The longest name of a place, before the number that may tell it from another.
 const NAME_MAX: usize = 40;
@@ -19,27 +20,37 @@ pub struct Place {
 /// The places of these stores, without those that only carry work or are exempt.
 pub fn of(stores: Vec<&Store>) -> Vec<Place> {
     let mut merged: Vec<Store> = Vec::new();
+    let mut by_kind: BTreeMap<FileKind, usize> = BTreeMap::new();
     for store in stores {
         if store.is_transit || (store.is_exempt && store.readers.is_empty()) {
             let why = if store.is_transit { "carries work" } else { "belongs to a library" };
             tracing::debug!(target: "aftermath", "{} {why}", describe(store));
             continue;
         }
-        match merged.iter_mut().find(|other| are_files_of_one_kind(store, other)) {
+        let next = merged.len();
+        let index = kind_of(store).map_or(next, |kind| *by_kind.entry(kind).or_insert(next));
+        match merged.get_mut(index) {
             Some(other) => {
                 other.name = common_pattern(&store.name, &other.name);
                 other.source = Source::Files(other.name.clone());
+                other.error = other.error.take().or(store.error.clone());
             }
             None => merged.push(store.clone()),
         }
     }
     let mut places = Vec::new();
+    let mut taken = BTreeSet::new();
+    let mut roles: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
     for store in merged {
-        let is_on_other_role = |it: &Place| it.store.name == store.name && it.store.on != store.on;
-        let mut name = free_name(&store.name, &places);
-        if places.iter().any(is_on_other_role) {
-            name = free_name(&format!("{} {}", store.on, free_name(&store.name, &[])), &places);
+        let roles = roles.entry(store.name.clone()).or_default();
+        roles.insert(store.on.clone());
+        let mut stem = stem_of(&store.name);
+        if roles.len() > 1 {
+            stem = stem_of(&format!("{} {stem}", store.on));
         }
+        let numbered = (2..).map(|number| format!("{stem}_{number}"));
+        let mut names = [stem.clone()].into_iter().chain(numbered);
+        let name = names.find(|name| taken.insert(name.clone())).expect("the names have no end");
         places.push(Place { name, store });
     }
     places
@@ -50,18 +61,29 @@ pub fn dropping_line(name: &str) -> String {
     format!("`{name} = false` in [discovered]")
 }
 
-/// Whether two stores are files with one extension, at the same depth below one folder.
-fn are_files_of_one_kind(one: &Store, other: &Store) -> bool {
-    let kind = |store: &Store| {
-        let Source::Files(path) = &store.source else { return None };
-        // The root and the shared folder are no folders of one kind of file.
-        let top = if path.starts_with(['/', '$']) { 2 } else { 1 };
-        let parts: Vec<&str> = path.split('/').collect();
-        let (name, folders) = parts.split_last()?;
-        let hidden = Vec::from_iter(parts.iter().map(|part| part.starts_with('.')));
-        Some((folders.get(..top)?.join("/"), hidden, extension(name).to_string()))
-    };
-    one.on == other.on && kind(one).is_some_and(|own| Some(own) == kind(other))
+/// What files of one kind have in common.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct FileKind<'a> {
+    role: &'a str,
+    top_folder: String,
+    /// For each part of the path, whether it starts with a dot. This also fixes the depth.
+    hidden: Vec<bool>,
+    extension: &'a str,
+}
+
+/// `None` if a store is no file, or lies in no folder.
+fn kind_of(store: &Store) -> Option<FileKind<'_>> {
+    let Source::Files(path) = &store.source else { return None };
+    // The root and the shared folder are no folders of one kind of file.
+    let top = if path.starts_with(['/', '$']) { 2 } else { 1 };
+    let parts: Vec<&str> = path.split('/').collect();
+    let (name, folders) = parts.split_last()?;
+    Some(FileKind {
+        role: &store.on,
+        top_folder: folders.get(..top)?.join("/"),
+        hidden: parts.iter().map(|part| part.starts_with('.')).collect(),
+        extension: extension(name),
+    })
 }
 
 /// ".json" for `list.json`; nothing for `list` and `.list`.
@@ -83,7 +105,7 @@ fn common_pattern(one: &str, other: &str) -> String {
 }
 
 /// The name for a store, such as `charges` for "POST /v1/charges".
-fn free_name(store: &str, taken: &[Place]) -> String {
+fn stem_of(store: &str) -> String {
     let path = store.split_once(" /").map_or(store, |(_, path)| path);
     let mut words = wording::words_in(path);
     words.retain(|word| word.is_ascii() && word != "v");
@@ -97,10 +119,7 @@ fn free_name(store: &str, taken: &[Place]) -> String {
     if ["", "history"].contains(&stem.as_str()) {
         stem += "rows";
     }
-    let names =
-        (1..).map(|number| if number == 1 { stem.clone() } else { format!("{stem}_{number}") });
-    let mut free = names.filter(|name| taken.iter().all(|place| place.name != *name));
-    free.next().expect("the names have no end")
+    stem
 }
 
 #[cfg(test)]
@@ -122,7 +141,7 @@ mod tests {
 
     #[test]
     fn a_long_name_keeps_its_last_words() {
-        let name = free_name("data/indexers/issues.bleve/store/root.bolt", &[]);
+        let name = stem_of("data/indexers/issues.bleve/store/root.bolt");
         assert_eq!(name, "indexers_issues_bleve_store_root_bolt");
     }
 

@@ -40,6 +40,11 @@ fn changes<'a>(versions: Versions<'a, 2>) -> BTreeSet<Option<&'a String>> {
     differing.map(Some).chain((size_of(one) != size_of(other)).then_some(None)).collect()
 }
 
+/// Whether a store cannot be read, and no digest shows whether it has changed.
+pub fn is_opaque(store: &Store) -> bool {
+    store.error.is_some() && (store.digests.is_empty() || !matches!(store.source, Source::Files(_)))
+}
+
 /// The stores that the inputs have changed in a run. `idle` has lasted as long, and had no inputs.
 pub fn changed_by_inputs<'a>(run: &'a Observation, idle: &'a Observation) -> Vec<&'a Store> {
     let all = versions([&run.stores, &run.stores_before, &idle.stores, &idle.stores_before]);

@@ -14,7 +14,7 @@ use crate::expect::{places, stores};
 use crate::plan::ReferenceVariation;
 use crate::plan::references::final_rows;
 use crate::rows::mentions::InputMentions;
-use aftermath_core::application::{Application, Compare, Row, Store, View, cells, counted};
+use aftermath_core::application::{Application, Compare, Row, Source, Store, View, cells, counted};
 use aftermath_core::workload::Recorded;
 use aftermath_record::words::{list, plural};
 use aftermath_systems::protocol::{Nanos, SECOND};
@@ -203,9 +203,13 @@ impl Check<'_> {
         hidden.retain(|place| !application.drops(&place.name));
         let id = &application.messages[*first].id;
         if hidden.is_empty() {
-            let mut unlisted = [&expectation.plain, &without]
-                .into_iter()
-                .flat_map(|run| &run.application.unlisted);
+            let is_huge_file =
+                |it: &&Store| stores::is_opaque(it) && matches!(it.source, Source::Files(_));
+            let mut huge = places::of(plain.stores.iter().filter(is_huge_file).collect());
+            huge.retain(|place| !application.drops(&place.name));
+            let runs = [&expectation.plain, &without].into_iter();
+            let mut unlisted = (runs.flat_map(|run| run.application.unlisted.clone()))
+                .chain(huge.iter().map(|place| stores::describe(&place.store)));
             return unlisted.next().map_or(Control::Harmless, |place| {
                 Control::Blind(format!(
                     "no output would show the loss of {id}, and whether it changes {place} is not known"

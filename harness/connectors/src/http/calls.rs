@@ -9,7 +9,7 @@ use aftermath_core::ids;
 use aftermath_core::servers::Server;
 use percent_encoding::percent_decode;
 use serde::{Deserialize, Serialize};
-use std::io::{self, Read, Write};
+use std::io::{self, Write};
 use std::path::PathBuf;
 use std::time::Duration;
 
@@ -130,7 +130,7 @@ impl Connector for Calls {
         let mut stream = net::connect(&self.host, self.port, self.timeout)?;
         let request = format!("{SKIP_METHOD} /{} HTTP/1.0\r\n\r\n", skips.next_steps());
         stream.write_all(request.as_bytes())?;
-        stream.read_to_end(&mut Vec::new()).map(drop)
+        io::copy(&mut stream, &mut io::sink()).map(drop)
     }
 
     fn read(&mut self, source: &Source) -> io::Result<Vec<Row>> {

@@ -7,6 +7,7 @@ use super::pages::{self, Page};
 use super::reply;
 use super::wire::{self, Headers};
 use crate::connector::{Connector, Context, Reply, SendError, cannot_show, cannot_take};
+use crate::limits::MESSAGE;
 use crate::net;
 use aftermath_core::application::cells::is_beside;
 use aftermath_core::application::{BYTES_MARKER, Destination, Message, Reading, Row, Source};
@@ -367,7 +368,7 @@ fn read_response(reader: &mut impl BufRead, method: &str) -> io::Result<Response
 
 fn read_until_closed(reader: &mut impl BufRead) -> io::Result<Vec<u8>> {
     let mut body = Vec::new();
-    match reader.read_to_end(&mut body) {
+    match MESSAGE.read_to_end(reader, &mut body) {
         // A server that has not read all of the request closes the connection with a reset.
         Err(error) if error.kind() != ErrorKind::ConnectionReset => Err(error),
         _ => Ok(body),

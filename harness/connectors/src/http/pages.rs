@@ -9,10 +9,13 @@
 //! | `{"next_cursor": "a1", …}` | those of this page, and the output is incomplete |
 
 use crate::connector::SendError;
+use crate::limits::{RowTally, TEXT};
 use crate::rows;
-use aftermath_core::application::cells::{self, BESIDE, add_json, as_strict_json, from_element};
+use aftermath_core::application::cells::{self, BESIDE, add_json, as_strict_json};
 use aftermath_core::application::{Reading, Row};
 use serde_json::value::RawValue;
+use std::collections::BTreeSet;
+use std::io;
 
 const PAGES_MAX: usize = 1_000;
 
@@ -66,17 +69,22 @@ pub fn read(
 ) -> Result<Reading, SendError> {
     let mut rows = Vec::new();
     let mut first_fields = None;
-    let mut bodies = Vec::new();
+    let mut bodies = BTreeSet::new();
+    let mut tally = RowTally::default();
+    let mut bytes = 0;
     let mut path = path.to_string();
     let omission = loop {
         let Page { body, link } = get(&path)?;
         if bodies.contains(&body) || bodies.len() == PAGES_MAX {
             break Some(format!("has pages that never end, as at {path}"));
         }
-        let (own_rows, fields) = split(&rows::decoded(&body));
+        bytes += body.len();
+        TEXT.check(bytes)?;
+        let (own_rows, fields) = split(&rows::decoded(&body))?;
+        tally.add(&own_rows)?;
         let next = link.as_deref().and_then(next_in_header).or_else(|| next_in_fields(&fields));
         let goes_on = !own_rows.is_empty() && has_next(&fields).unwrap_or(next.is_some());
-        bodies.push(body);
+        bodies.insert(body);
         rows.extend(own_rows);
         first_fields.get_or_insert(fields);
         match next.and_then(|next| path_of(&next, &path)) {
@@ -91,7 +99,7 @@ pub fn read(
 }
 
 /// The rows of a response, and the fields beside their list.
-fn split(body: &[u8]) -> (Vec<Row>, Row) {
+fn split(body: &[u8]) -> io::Result<(Vec<Row>, Row)> {
     let json = as_strict_json(body);
     let mut fields = cells::object(&json).unwrap_or_default();
     let mut lists: Vec<(String, Vec<&RawValue>)> = Vec::new();
@@ -105,13 +113,15 @@ fn split(body: &[u8]) -> (Vec<Row>, Row) {
     if lists.len() > 1 {
         lists.retain(|(name, _)| !SIDE_LISTS.contains(&plain(name).as_str()));
     }
-    let [(name, elements)] = &lists[..] else { return (rows::from_document(body), Row::new()) };
+    let [(name, elements)] = &lists[..] else {
+        return Ok((rows::from_document(body)?, Row::new()));
+    };
     fields.remove(name);
     let mut others = Row::new();
     for (name, value) in fields {
         add_json(&mut others, &name, value, 0);
     }
-    (elements.iter().copied().map(from_element).collect(), others)
+    Ok((rows::from_elements(elements)?, others))
 }
 
 fn plain(name: &str) -> String {

@@ -1,13 +1,11 @@
 //! Reads the head and the body of an HTTP request or response. One that is cut off is an error.
 
+use crate::limits::{HEAD, MESSAGE};
 use crate::net;
-use std::io::{self, BufRead, ErrorKind, Read};
+use std::io::{self, BufRead, ErrorKind};
 
 /// The most headers of a message.
 pub const HEADERS_MAX: usize = 200;
-
-/// The most bytes of one line of a head.
-const LINE_MAX: u64 = 1 << 20;
 
 /// The headers of a message.
 pub struct Headers(Vec<(String, String)>);
@@ -49,11 +47,14 @@ pub fn has_body(method: &str, status: u16) -> bool {
 /// Reads up to the blank line that ends a head.
 pub fn read_head(reader: &mut impl BufRead) -> io::Result<Vec<u8>> {
     let mut head = Vec::new();
+    let mut has_begun = false;
     loop {
         let line = read_line(reader)?;
-        let is_end = line.trim_ascii().is_empty() && !head.trim_ascii().is_empty();
+        let is_blank = line.trim_ascii().is_empty();
+        has_begun |= !is_blank;
         head.extend(line);
-        if is_end {
+        HEAD.check(head.len())?;
+        if is_blank && has_begun {
             return Ok(head);
         }
     }
@@ -82,6 +83,7 @@ fn read_chunks(reader: &mut impl BufRead) -> io::Result<Vec<u8>> {
             break;
         }
         body.append(&mut net::read_bytes(reader, size)?);
+        MESSAGE.check(body.len())?;
         if read_line(reader)? != b"\r\n" {
             return Err(malformed());
         }
@@ -92,7 +94,6 @@ fn read_chunks(reader: &mut impl BufRead) -> io::Result<Vec<u8>> {
 }
 
 fn read_line(reader: &mut impl BufRead) -> io::Result<Vec<u8>> {
-    let mut line = Vec::new();
-    reader.take(LINE_MAX).read_until(b'\n', &mut line)?;
+    let line = HEAD.read_line(reader)?;
     if line.ends_with(b"\n") { Ok(line) } else { Err(ErrorKind::UnexpectedEof.into()) }
 }

@@ -1,10 +1,14 @@
 //! The protocol of Redis and Valkey, RESP2.
 
 use crate::connector::SendError;
+use crate::limits::HEAD;
 use crate::session::Connection;
 use crate::{login, net, rows};
 use aftermath_core::servers::Server;
-use std::io::{self, BufRead, ErrorKind, Write};
+use std::io::{self, ErrorKind, Write};
+
+/// The deepest nesting of arrays in a reply, which bounds the recursion.
+const DEPTH_MAX: u32 = 32;
 
 const PROTOCOL: &str = "the protocol of Redis";
 
@@ -141,8 +145,11 @@ fn write(connection: &mut Connection, commands: &[Command]) -> io::Result<()> {
 }
 
 fn read(connection: &mut Connection) -> io::Result<Reply> {
-    let mut line = Vec::new();
-    connection.read_until(b'\n', &mut line)?;
+    read_nested(connection, DEPTH_MAX)
+}
+
+fn read_nested(connection: &mut Connection, depth_left: u32) -> io::Result<Reply> {
+    let line = HEAD.read_line(connection)?;
     let line = line.strip_suffix(b"\r\n").ok_or(ErrorKind::UnexpectedEof)?;
     match line {
         [b'+', text @ ..] => Ok(Reply::Text(text.to_vec())),
@@ -155,8 +162,9 @@ fn read(connection: &mut Connection) -> io::Result<Reply> {
             bytes.truncate(length as usize);
             Ok(Reply::Text(bytes))
         }
-        [b'*', digits @ ..] => {
-            let items = (0..number::<u32>(digits)?).map(|_| read(connection));
+        [b'*', digits @ ..] if depth_left > 0 => {
+            let items =
+                (0..number::<u32>(digits)?).map(|_| read_nested(connection, depth_left - 1));
             Ok(Reply::Array(items.collect::<io::Result<_>>()?))
         }
         _ => Err(net::malformed(PROTOCOL)),

@@ -7,10 +7,11 @@ use super::mails::{FILE_NAME, Mail};
 use super::mime;
 use crate::http::errors::OrderedError;
 use crate::journal::Journal;
+use crate::limits::MESSAGE;
 use crate::listeners::{self, Ending, Listener, Service};
 use crate::net::Stream;
 use crate::tls::{self, Acceptor};
-use std::io::{self, BufRead, BufReader, ErrorKind, Write};
+use std::io::{self, BufReader, ErrorKind, Write};
 use std::net::TcpStream;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
@@ -118,8 +119,7 @@ impl Session {
     }
 
     fn read_line(&mut self) -> io::Result<Vec<u8>> {
-        let mut line = Vec::new();
-        self.connection.read_until(b'\n', &mut line)?;
+        let line = MESSAGE.read_line(&mut self.connection)?;
         if line.ends_with(b"\n") { Ok(line) } else { Err(ErrorKind::UnexpectedEof.into()) }
     }
 
@@ -134,6 +134,7 @@ impl Session {
             }
             text.extend(line.strip_prefix(b".").unwrap_or(line));
             text.push(b'\n');
+            MESSAGE.check(text.len())?;
         }
     }
 

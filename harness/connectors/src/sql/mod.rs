@@ -21,6 +21,7 @@ pub mod sqlite;
 mod stores;
 
 use crate::connector::SendError;
+use crate::limits::ROWS;
 use aftermath_core::application::{Row, Table};
 use std::io;
 
@@ -46,7 +47,9 @@ trait Database {
 
     /// The rows of an output.
     fn rows(&mut self, query: &str) -> io::Result<Vec<Row>> {
-        Ok(self.query(query)?.into_rows().collect())
+        let table = self.query(query)?;
+        ROWS.check(table.records.len())?;
+        Ok(table.into_rows().collect())
     }
 
     /// The records of a query of our own, in which NULL is an empty text.

@@ -2,6 +2,7 @@
 
 use super::{Table, blames_statement, left_open};
 use crate::connector::SendError;
+use crate::limits::{MESSAGE, RecordTally};
 use crate::session::Connection;
 use crate::{login, net, rows};
 use std::io::{self, Read, Write};
@@ -65,12 +66,15 @@ fn read_table(connection: &mut Connection) -> Result<(Table, u16), SendError> {
         }
         table.columns.push(column_name(&definition).ok_or_else(malformed)?);
     }
+    let mut tally = RecordTally::default();
     loop {
         let record = read(connection)?.body;
         if let Some(status) = status_of_end(&record) {
             return Ok((table, status));
         }
-        table.records.push(cells(&record).ok_or_else(malformed)?);
+        let cells = cells(&record).ok_or_else(malformed)?;
+        tally.add(&cells)?;
+        table.records.push(cells);
     }
 }
 
@@ -141,6 +145,7 @@ pub fn read(connection: &mut Connection) -> Result<Packet, SendError> {
         let [low, middle, high, sequence] = header;
         let length = u32::from_le_bytes([low, middle, high, 0]);
         body.append(&mut net::read_bytes(connection, length.into())?);
+        MESSAGE.check(body.len())?;
         if length as usize == PACKET_MAX {
             continue;
         }

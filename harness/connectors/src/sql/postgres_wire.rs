@@ -2,6 +2,7 @@
 
 use super::{Table, blames_statement, left_open};
 use crate::connector::SendError;
+use crate::limits::RecordTally;
 use crate::session::Connection;
 use crate::{net, rows};
 use std::io::{self, Read, Write};
@@ -15,6 +16,7 @@ pub fn execute(connection: &mut Connection, statements: &str) -> Result<Vec<Tabl
     }
     write(connection, b"Q", format!("{statements}\0").as_bytes())?;
     let mut tables: Vec<Table> = Vec::new();
+    let mut tally = RecordTally::default();
     loop {
         match read(connection)? {
             (b'T', body) => {
@@ -22,7 +24,10 @@ pub fn execute(connection: &mut Connection, statements: &str) -> Result<Vec<Tabl
                 tables.push(Table { columns, records: Vec::new() });
             }
             (b'D', body) => match (tables.last_mut(), cells(&body)) {
-                (Some(table), Some(cells)) => table.records.push(cells),
+                (Some(table), Some(cells)) => {
+                    tally.add(&cells)?;
+                    table.records.push(cells);
+                }
                 _ => return Err(net::malformed(PROTOCOL).into()),
             },
             (b'G', _) => {

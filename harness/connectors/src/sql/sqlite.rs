@@ -8,6 +8,7 @@ use super::stores::stores;
 use super::{Database, Table};
 use crate::connector::{Connector, Context, SendError, cannot_show};
 use crate::files::{self, Files};
+use crate::limits::{DATABASE, RecordTally};
 use crate::rows;
 use aftermath_core::application::{Output, Row, Source, Store};
 use aftermath_core::servers::Holdings;
@@ -16,6 +17,7 @@ use rusqlite::fallible_iterator::FallibleIterator;
 use rusqlite::types::ValueRef;
 use rusqlite::{Batch, Connection};
 use std::collections::BTreeMap;
+use std::error::Error;
 use std::fs::{self, DirBuilder};
 use std::io::{self, ErrorKind};
 use std::os::unix::fs::DirBuilderExt;
@@ -73,7 +75,7 @@ impl Sqlite {
                 format!("there is no file `{}` {}", self.pattern, self.files.place(&self.pattern));
             return Err(io::Error::new(ErrorKind::NotFound, problem));
         }
-        self.copies.retain(|path, _| paths.contains(path));
+        self.copies.retain(|path, _| paths.binary_search(path).is_ok());
         for path in paths {
             let snapshot = read_parts(&path)?;
             if self.copies.get(&path).is_none_or(|copy| copy.snapshot != snapshot) {
@@ -165,7 +167,7 @@ fn read_parts(database: &Path) -> io::Result<Snapshot> {
     for ending in PARTS {
         let mut path = database.as_os_str().to_owned();
         path.push(ending);
-        match fs::read(&path) {
+        match DATABASE.read_file(path.as_ref()) {
             Ok(bytes) => snapshot.push((ending, bytes)),
             Err(error) if error.kind() == ErrorKind::NotFound && !ending.is_empty() => {}
             Err(error) => return Err(files::unreadable(Path::new(&path), error)),
@@ -222,8 +224,9 @@ impl Database for PrivateCopy {
     }
 }
 
-fn run(connection: &Connection, statements: &str) -> rusqlite::Result<Vec<Table>> {
+fn run(connection: &Connection, statements: &str) -> Result<Vec<Table>, Box<dyn Error>> {
     let mut tables = Vec::new();
+    let mut tally = RecordTally::default();
     let mut batch = Batch::new(connection, statements);
     while let Some(mut statement) = batch.next()? {
         let columns = (0..statement.column_count())
@@ -233,7 +236,9 @@ fn run(connection: &Connection, statements: &str) -> rusqlite::Result<Vec<Table>
         let mut results = statement.query([])?;
         while let Some(result) = results.next()? {
             let cells = (0..columns.len()).map(|index| result.get_ref(index).map(cell_text));
-            records.push(cells.collect::<Result<_, _>>()?);
+            let record: Vec<_> = cells.collect::<Result<_, _>>()?;
+            tally.add(&record)?;
+            records.push(record);
         }
         if !columns.is_empty() {
             tables.push(Table { columns, records });

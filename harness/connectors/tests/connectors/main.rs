@@ -8,6 +8,7 @@ mod files;
 mod flows;
 mod http;
 mod http_hosts;
+mod limits;
 mod logins;
 mod old_redis;
 mod packed;

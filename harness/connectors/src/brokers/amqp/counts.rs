@@ -4,7 +4,8 @@
 //! number of unacknowledged ones and the name of the queue, and the last line is `end`.
 
 use crate::brokers::binary::malformed;
-use std::io::{self, Read};
+use crate::limits::MESSAGE;
+use std::io;
 use std::net::TcpStream;
 
 pub struct QueueCounts {
@@ -13,9 +14,10 @@ pub struct QueueCounts {
     pub unacknowledged: u64,
 }
 
-pub fn read(mut stream: TcpStream) -> io::Result<Vec<QueueCounts>> {
-    let mut text = String::new();
-    stream.read_to_string(&mut text)?;
+pub fn read(stream: TcpStream) -> io::Result<Vec<QueueCounts>> {
+    let mut bytes = Vec::new();
+    MESSAGE.read_to_end(stream, &mut bytes)?;
+    let text = String::from_utf8_lossy(&bytes);
     let Some(lines) = text.strip_suffix("end\n") else {
         return Err(io::Error::other("RabbitMQ could not count the messages of all its queues"));
     };

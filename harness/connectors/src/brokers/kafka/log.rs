@@ -41,9 +41,9 @@ impl PartitionLog {
             }
             Content::Abort => {
                 if let Some(first_offset) = self.end_transaction(batch.transaction) {
-                    self.entries.retain(|entry| {
-                        entry.transaction != batch.transaction || entry.record.offset < first_offset
-                    });
+                    let mut since = self.entries.split_off(self.count_before(first_offset));
+                    since.retain(|entry| entry.transaction != batch.transaction);
+                    self.entries.append(&mut since);
                 }
             }
         }

@@ -1,6 +1,7 @@
 //! Kafka's framing, its encodings of strings and arrays, and its error codes.
 
 use crate::brokers::binary::{Decoder, Encoder, malformed};
+use crate::net;
 use std::io::{self, BufReader, Read, Write};
 use std::net::TcpStream;
 
@@ -80,9 +81,7 @@ impl Connection {
         if size < 4 || header.i32()? != CORRELATION_ID {
             return Err(malformed());
         }
-        let mut response = vec![0; size as usize - 4];
-        self.stream.read_exact(&mut response)?;
-        Ok(response)
+        net::read_bytes(&mut self.stream, size as u64 - 4)
     }
 }
 

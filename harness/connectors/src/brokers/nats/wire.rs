@@ -1,11 +1,12 @@
 //! Requests and replies in the text protocol of NATS.
 
 use crate::brokers::binary::malformed;
-use crate::login;
+use crate::limits::HEAD;
+use crate::{login, net};
 use aftermath_core::servers::Server;
 use serde::Deserialize;
 use serde_json::json;
-use std::io::{self, BufRead, BufReader, ErrorKind, Read, Write};
+use std::io::{self, BufReader, ErrorKind, Write};
 use std::net::TcpStream;
 
 /// The part of the server's greeting that matters here.
@@ -102,10 +103,9 @@ impl Connection {
     fn read_reply(&mut self, subject: &str, header_size: &str, size: &str) -> io::Result<Reply> {
         let header_size: u32 = header_size.parse().map_err(|_| malformed())?;
         let size: u32 = size.parse().map_err(|_| malformed())?;
-        let mut headers = vec![0; header_size as usize];
-        let mut body = vec![0; size.checked_sub(header_size).ok_or_else(malformed)? as usize];
-        self.stream.read_exact(&mut headers)?;
-        self.stream.read_exact(&mut body)?;
+        let body_size = size.checked_sub(header_size).ok_or_else(malformed)?;
+        let headers = net::read_bytes(&mut self.stream, header_size.into())?;
+        let body = net::read_bytes(&mut self.stream, body_size.into())?;
         read_line(&mut self.stream)?;
         Ok(Reply { subject: subject.to_string(), headers, body })
     }
@@ -118,8 +118,7 @@ struct Reply {
 }
 
 fn read_line(stream: &mut BufReader<TcpStream>) -> io::Result<String> {
-    let mut line = String::new();
-    stream.read_line(&mut line)?;
+    let line = String::from_utf8(HEAD.read_line(stream)?).map_err(|_| malformed())?;
     let line = line.strip_suffix("\r\n").ok_or(ErrorKind::UnexpectedEof)?;
     Ok(line.to_string())
 }

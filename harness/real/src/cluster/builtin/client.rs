@@ -5,6 +5,8 @@ use super::description;
 use super::requests::{Delivery, NewRows, Polled, Request, TIMEOUT};
 use super::seeded::SeededOutput;
 use crate::cluster::client::answer::GREETING;
+use crate::os::text::LINE_MAX_MIB;
+use aftermath_connectors::limits::ROWS;
 use aftermath_connectors::{Connector, Reply, Skips, for_input, for_output, inventory, to_server};
 use aftermath_core::application::masks::{Mask, Masked};
 use aftermath_core::application::{Application, Output, Reading, Row, Source, View, counted};
@@ -51,13 +53,24 @@ pub fn main() -> io::Result<()> {
     stdout.write_all(format!("{GREETING}\n").as_bytes())?;
     for line in io::stdin().lines() {
         let Line { id, value } = serde_json::from_str(&line?)?;
-        let answer = match client.answer(serde_json::from_str(&value)?) {
-            Ok(value) => json!({ "id": id, "type": "ok", "value": value }),
-            Err(error) => json!({ "id": id, "type": "fail", "error": error.to_string() }),
-        };
-        stdout.write_all(format!("{answer}\n").as_bytes())?;
+        let answer = client.answer(serde_json::from_str(&value)?);
+        let answer = answer.and_then(|value| line_of(id, &value)).unwrap_or_else(|error| {
+            json!({ "id": id, "type": "fail", "error": error.to_string() }).to_string()
+        });
+        stdout.write_all((answer + "\n").as_bytes())?;
     }
     Ok(())
+}
+
+/// The line for an answer. The controller would blame a client for one that is too long.
+fn line_of(id: u64, value: &str) -> io::Result<String> {
+    let line = json!({ "id": id, "type": "ok", "value": value }).to_string();
+    if line.len() > LINE_MAX_MIB << 20 {
+        return Err(io::Error::other(format!(
+            "it exceeds the limit of {LINE_MAX_MIB} MiB as JSON"
+        )));
+    }
+    Ok(line)
 }
 
 impl<'a> Client<'a> {
@@ -126,7 +139,9 @@ impl<'a> Client<'a> {
                 serde_json::to_string(&self.seeded.contains_key(&output))?
             }
             Request::Read { output, has_seed } => {
-                serde_json::to_string(&self.read(output, has_seed)?)?
+                let reading = self.read(output, has_seed)?;
+                ROWS.check(reading.rows.len())?;
+                serde_json::to_string(&reading)?
             }
             Request::SeedRowsWith { output, values } => {
                 let seeded = self.seeded.get(&output).ok_or(io::Error::other("it has no seed"))?;
@@ -202,6 +217,7 @@ impl<'a> Client<'a> {
         };
         let readings = Vec::from_iter(outputs.iter().map(read));
         let compare = |(output, read): (&usize, io::Result<Vec<Row>>)| {
+            let read = read.and_then(|rows| ROWS.check(rows.len()).map(|()| rows));
             Ok(self.new_rows(*output, read.map_err(|error| error.to_string())?))
         };
         outputs.iter().zip(readings).map(compare).collect()
