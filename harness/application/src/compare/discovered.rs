@@ -11,6 +11,7 @@
 //! A violation is also only a doubt if the lost keys would have expired, if a restart moves the rows of
 //! files even without a fault, or if a [guess](crate::guesses) says so. Nothing here lets a run hold.
 
+use super::changed_rows::pair_changed_rows;
 use super::comparison::{OutputDiff, RunComparison};
 use crate::expect::expectation::is_rewritten_binary;
 use crate::expect::places::dropping_line;
@@ -18,11 +19,16 @@ use crate::guesses::NameGuess;
 use crate::plan::ReferenceVariation;
 use crate::plan::references::final_rows;
 use crate::rows::differences::{RowDifferences, WrongRow, differing_columns, keyed};
-use crate::rows::wording::{self, NAMING_CELL_MAX};
+use crate::rows::wording;
 use aftermath_core::application::cells::EXPIRES;
 use aftermath_core::application::{Output, OutputLog, Row, Source, View};
 use aftermath_record::words::plural;
 use std::collections::BTreeSet;
+
+/// Looking for a doubt about one wrong row takes a pass over the whole output. So this many rows are
+/// passed over in all, for at least so many wrong rows.
+const EXAMINED_ROWS_MAX: u64 = 50_000;
+const EXAMINED_WRONG_MIN: u64 = 3;
 
 /// One discovered output of a run.
 pub struct DiscoveredOutput<'a> {
@@ -77,7 +83,15 @@ impl DiscoveredOutput<'_> {
             ));
         }
         found.unexpected.retain(|row| initial.contains(row));
-        for wrong in std::mem::take(&mut found.wrong) {
+        let examined = (EXAMINED_ROWS_MAX / found.delivered.max(1)).max(EXAMINED_WRONG_MIN);
+        for (wrong, nth) in std::mem::take(&mut found.wrong).into_iter().zip(0..) {
+            // The further rows count as wrong if an earlier one does, and otherwise share its doubt.
+            if nth >= examined {
+                if !found.wrong.is_empty() || wrong.unset_column(view).is_some() {
+                    found.wrong.push(wrong);
+                }
+                continue;
+            }
             match self.doubt_about(view, &wrong, initial.contains(&wrong.observed))? {
                 Some(why) => *doubt = Some(why),
                 None => found.wrong.push(wrong),
@@ -213,29 +227,6 @@ impl DiscoveredOutput<'_> {
         let found = RowDifferences::of(view, &after, &[&plain]);
         !found.lost.is_empty() || !found.wrong.is_empty()
     }
-}
-
-/// Without a key, a row with another value is one lost and one unexpected row. This makes each such pair
-/// a wrong row, whose key is what the two have in common.
-fn pair_changed_rows(found: &mut RowDifferences) {
-    for observed in std::mem::take(&mut found.unexpected) {
-        let Some(place) = most_similar(&observed, &found.lost) else {
-            found.unexpected.push(observed);
-            continue;
-        };
-        let expected = found.lost.remove(place);
-        let mut key = expected.clone();
-        key.retain(|column, text| {
-            observed.get(column) == Some(text) && text.len() <= NAMING_CELL_MAX
-        });
-        let key = if key.is_empty() { expected.clone() } else { key };
-        found.wrong.push(WrongRow { key, observed, expected });
-    }
-}
-
-/// The index of the first of the rows that differ from one in the fewest columns.
-fn most_similar(row: &Row, others: &[Row]) -> Option<usize> {
-    (0..others.len()).min_by_key(|place| differing_columns(row, &others[*place]).len())
 }
 
 /// Whether each wrong cell of a row also changes if all inputs come twice, and a number in the same

@@ -175,12 +175,9 @@ impl DifferenceExcuses<'_> {
                 found.lost.retain(|key| !moves(key));
                 replaced = 0;
             }
-            while replaced < found.lost.len()
-                && self.view(number).compare == Compare::Multiset
-                && let Some(position) = found.duplicates.iter().position(moves)
-            {
-                found.duplicates.remove(position);
-                replaced += 1;
+            if self.view(number).compare == Compare::Multiset {
+                let moved = found.duplicates.extract_if(.., |key| moves(key));
+                replaced += moved.take(found.lost.len().saturating_sub(replaced)).count();
             }
             // With as many rows in any order, only the losses that nothing replaces are certain.
             found.lost.truncate(found.lost.len().saturating_sub(replaced));
@@ -197,13 +194,18 @@ impl DifferenceExcuses<'_> {
         }
         let plain = view.reduce(final_rows(&self.comparison.expectation.plain, number));
         let without_digits = |text: &String| text.replace(|c: char| c.is_ascii_digit(), "");
+        let constant = |column: &String| {
+            let values = BTreeSet::from_iter(plain.iter().map(|row| row.get(column)));
+            (values.len() <= 1).then_some(values)
+        };
+        let constants = view.masks.keys().filter_map(|column| Some((column, constant(column)?)));
+        let constants = BTreeMap::from_iter(constants);
         let mut excused = None;
         compared.differences.wrong.retain(|wrong| {
             let columns = differing_columns(&wrong.observed, &wrong.expected);
             let is_excused = columns.iter().all(|column| {
                 let expected = wrong.expected.get(*column);
-                view.masks.contains_key(*column)
-                    && plain.iter().all(|row| row.get(*column) == expected)
+                constants.get(*column).is_some_and(|values| values.iter().all(|it| *it == expected))
                     && wrong.observed.get(*column).map(without_digits)
                         == expected.map(without_digits)
             });
@@ -307,9 +309,9 @@ impl DifferenceExcuses<'_> {
         }
         // An hourly job may move the time of its next visit.
         let [longer, plain] = [&longer, &expectation.plain].map(|run| self.shape.state_of(run));
-        let is_by_time = |link: &BrokenLink| {
-            link.is_measure && !moved_times(&link.slot, &longer, &plain).is_empty()
-        };
+        let moved = plain.times.keys().filter(|it| !moved_times(it, &longer, &plain).is_empty());
+        let moved = BTreeSet::from_iter(moved);
+        let is_by_time = |link: &BrokenLink| link.is_measure && moved.contains(&link.slot);
         if let Some(link) = compared.differences.links.iter().find(|link| is_by_time(link)) {
             compared.doubt = Some(format!(
                 "has a row whose {}, but that time also moves in a run without faults that lasts as \

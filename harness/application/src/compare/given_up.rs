@@ -21,7 +21,7 @@ use crate::rows::mentions::InputMentions;
 use crate::rows::state::{OutputState, RowsByKey};
 use crate::rows::wording;
 use aftermath_core::application::cells::is_beside;
-use aftermath_core::application::{Application, Channel, Row, Source, View};
+use aftermath_core::application::{Application, Channel, Row, Source, View, counted};
 use aftermath_core::servers::Holdings;
 use aftermath_core::workload::Recorded;
 use std::collections::BTreeSet;
@@ -251,9 +251,11 @@ impl RowsOfInputs<'_> {
             }
         }
         let mut taken: Vec<Row> = Vec::new();
+        let mut accounted = counted(shared.iter().map(|(after, _)| Row::clone(after)));
         found.lost.retain(|key| {
-            let of_others = shared.iter().filter(|(after, _)| *after == key).count();
-            let is_theirs = count_of(&taken, key) + of_others < self.copies_of(key);
+            let count = accounted.entry(key.clone()).or_default();
+            let is_theirs = *count < self.copies_of(key) as u64;
+            *count += u64::from(is_theirs);
             taken.extend(is_theirs.then(|| key.clone()));
             !is_theirs
         });
@@ -277,8 +279,9 @@ impl RowsOfInputs<'_> {
             !is_theirs
         });
         taken.extend(unchanged);
+        let adds_rows = self.added() > 0;
         found.wrong.retain(|wrong| {
-            let is_own = self.added() > 0 && self.copies_of(&view.key_of(&wrong.expected)) > 0;
+            let is_own = adds_rows && self.copies_of(&view.key_of(&wrong.expected)) > 0;
             let is_theirs = is_own || is_as_without(&wrong.observed);
             note(excess(&wrong.observed, &wrong.expected).filter(|_| is_own));
             taken.extend(is_theirs.then(|| wrong.key.clone()));

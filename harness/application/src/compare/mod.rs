@@ -15,8 +15,10 @@
 //! | Do the replies to the inputs fit the same run without faults? | `replies` |
 //! | Did each flow of requests come to its end? | `flows` |
 //! | Which rows belong to work that the program has given up? | `given_up` |
+//! | Which lost row has become which unexpected one? | `changed_rows` |
 //! | What counts in an output whose guarantee is unknown? | `discovered` |
 
+mod changed_rows;
 pub mod comparison;
 pub mod copies;
 pub mod discovered;

@@ -201,11 +201,16 @@ fn span(fault: &Fault) -> FaultSpan {
 /// When each of the due values of one key arrived, if it did.
 fn exact_arrivals(due: &[Arrival], observed: &[Arrival]) -> Vec<Option<Nanos>> {
     let mut times = vec![None; due.len()];
+    let mut places: BTreeMap<&Row, Vec<usize>> = BTreeMap::new();
+    for (place, value) in due.iter().enumerate() {
+        places.entry(&value.row).or_default().push(place);
+    }
     let mut next = 0;
     for arrival in observed {
-        if let Some(skipped) = due[next..].iter().position(|value| value.row == arrival.row) {
-            times[next + skipped] = Some(arrival.at_ns);
-            next += skipped + 1;
+        let Some(places) = places.get(&arrival.row) else { continue };
+        if let Some(place) = places.get(places.partition_point(|place| *place < next)) {
+            times[*place] = Some(arrival.at_ns);
+            next = place + 1;
         }
     }
     times
@@ -218,13 +223,15 @@ fn with_skipped_values(
     observed: &[Arrival],
     exact: &[Option<Nanos>],
 ) -> Vec<Option<Nanos>> {
-    let others = observed.iter().filter(|arrival| due.iter().all(|value| value.row != arrival.row));
-    let others: Vec<Nanos> = others.map(|arrival| arrival.at_ns).collect();
-    let mut times = Vec::new();
-    for (place, value) in due.iter().enumerate() {
-        let later = exact[place..].iter().copied().flatten().next();
-        let other = others.iter().copied().find(|at_ns| *at_ns >= value.at_ns);
-        times.push(exact[place].or_else(|| later.into_iter().chain(other).min()));
+    let values = BTreeSet::from_iter(due.iter().map(|value| &value.row));
+    let others = observed.iter().filter(|arrival| !values.contains(&arrival.row));
+    let others = BTreeSet::from_iter(others.map(|arrival| arrival.at_ns));
+    let mut times = exact.to_vec();
+    let mut later = None;
+    for (time, value) in times.iter_mut().zip(due).rev() {
+        later = time.or(later);
+        let other = others.range(value.at_ns..).next().copied();
+        *time = time.or_else(|| later.into_iter().chain(other).min());
     }
     times
 }

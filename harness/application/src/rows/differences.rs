@@ -16,7 +16,7 @@ use aftermath_core::application::cells::{REMOVED, is_beside};
 use aftermath_core::application::masks::ANY;
 use aftermath_core::application::{Compare, Output, Row, View};
 use aftermath_record::record::Counts;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 pub fn keyed(view: &View, rows: &[Row]) -> RowsByKey {
     let mut keyed = RowsByKey::new();
@@ -137,21 +137,25 @@ impl RowDifferences {
             rest.retain(|column, _| !view.masks.contains_key(column));
             rest
         };
-        let mut lost: RowsByKey = RowsByKey::new();
-        for row in self.lost.iter().filter(|row| view.is_keyless(row) && !view.masks.is_empty()) {
-            lost.entry(unmasked(row)).or_default().push(row.clone());
+        if view.masks.is_empty() || self.unexpected.is_empty() {
+            return;
         }
+        let mut places: BTreeMap<Row, Vec<usize>> = BTreeMap::new();
+        for (place, row) in self.lost.iter().enumerate().filter(|(_, row)| view.is_keyless(row)) {
+            places.entry(unmasked(row)).or_default().push(place);
+        }
+        let mut lost = Vec::from_iter(self.lost.drain(..).map(Some));
         for observed in std::mem::take(&mut self.unexpected) {
             let key = unmasked(&observed);
-            let Some(expected) = lost.get_mut(&key).and_then(Vec::pop) else {
+            let Some(place) = places.get_mut(&key).and_then(Vec::pop) else {
                 self.unexpected.push(observed);
                 continue;
             };
-            let place = self.lost.iter().position(|row| *row == expected).expect("it is lost");
-            self.lost.remove(place);
+            let expected = lost[place].take().expect("each place is taken once");
             let key = if key.is_empty() { expected.clone() } else { key };
             self.wrong.push(WrongRow { key, observed, expected });
         }
+        self.lost.extend(lost.into_iter().flatten());
     }
 
     /// In a multiset, a row whose value depends on a doubtful input has another key in each right
@@ -162,8 +166,10 @@ impl RowDifferences {
             (self.delivered + self.lost.len() as u64).saturating_sub(self.duplicates.len() as u64);
         let deficit = size(smallest).saturating_sub(accounted) as usize;
         let absent = smallest.keys().filter(|key| !observed.contains_key(*key));
-        let absent: Vec<Row> = absent.filter(|key| !self.lost.contains(key)).cloned().collect();
-        self.lost.extend(absent.into_iter().take(deficit));
+        let lost = BTreeSet::from_iter(&self.lost);
+        let further =
+            Vec::from_iter(absent.filter(|key| !lost.contains(key)).take(deficit).cloned());
+        self.lost.extend(further);
     }
 
     /// The number of rows that differ.

@@ -34,12 +34,13 @@ pub fn without_spare_files<'a>(run: &'a Recorded, output: usize, view: &View) ->
     let wanted = files.iter().filter(|(path, _)| has_pointer(path)).map(|(_, content)| content);
     let wanted = BTreeSet::from_iter(wanted);
     let initial = run.application.outputs[output].initial_rows();
+    let initial = BTreeSet::from_iter(initial.iter().filter_map(|row| row.get(PATH)));
+    // For each file that is new and that no row points at, whether it is a copy of a wanted one.
+    let unwanted = files.iter().filter(|(path, _)| !has_pointer(path) && !initial.contains(*path));
+    let is_copy = BTreeMap::from_iter(unwanted.map(|(path, rows)| (*path, wanted.contains(rows))));
     let is_spare = |row: &Row| {
-        let path = &row[PATH];
         let is_empty = row.len() == 1 && !wanted.is_empty();
-        !has_pointer(path)
-            && (is_empty || wanted.contains(&files[path]))
-            && initial.iter().all(|row| row.get(PATH) != Some(path))
+        is_copy.get(&row[PATH]).is_some_and(|is_copy| is_empty || *is_copy)
     };
     rows.iter().filter(|row| !is_spare(row)).cloned().collect()
 }

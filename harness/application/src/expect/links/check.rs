@@ -33,7 +33,11 @@ impl ValueLink {
         let is_owed = |profile: &Profile| profile.keys().any(|(slot, _)| !check.claim(slot).gap);
         let missing = unpaired(&expected, is_owed, &observed, |owed, own| check.fits(own, owed));
         if !missing.is_empty() {
-            return missing.into_iter().map(|owed| check.describe(owed, &observed)).collect();
+            let mut first_with = BTreeMap::new();
+            for profile in observed.iter().rev() {
+                first_with.extend(profile.keys().map(|occurrence| (*occurrence, profile)));
+            }
+            return missing.into_iter().map(|owed| check.describe(owed, &first_with)).collect();
         }
         let needs_partner = |profile: &Profile| !check.is_retry(profile);
         let further =
@@ -90,10 +94,14 @@ impl Check<'_> {
         *profile.keys().max_by_key(rank).expect("a value is in some row")
     }
 
-    fn describe(&self, expected: &Profile, observed: &[Profile]) -> BrokenLink {
+    fn describe<'p>(
+        &self,
+        expected: &Profile<'p>,
+        observed: &BTreeMap<Occurrence<'p>, &Profile<'p>>,
+    ) -> BrokenLink {
         let subject = self.subject(expected);
         let nothing = Profile::new();
-        let own = observed.iter().find(|own| own.contains_key(&subject)).unwrap_or(&nothing);
+        let own = observed.get(&subject).copied().unwrap_or(&nothing);
         let missing = expected.keys().find(|other| **other != subject && !own.contains_key(other));
         let further = own.keys().find(|other| !expected.contains_key(other));
         let relation = match (missing, further) {

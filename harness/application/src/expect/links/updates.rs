@@ -28,8 +28,9 @@ pub fn replaced_value(
     observed: &OutputState,
     right: &OutputState,
 ) -> Option<BrokenLink> {
-    let has_value = |row: &&Rc<Row>| observed.values_in(slot).iter().any(|(_, it)| it == *row);
     let rows = kept_only_in(slot, right, observed);
+    let with_value = BTreeSet::from_iter(observed.values_in(slot).iter().map(|(_, row)| row));
+    let has_value = |row: &&Rc<Row>| with_value.contains(row);
     rows.iter().find(has_value).map(|row| broken(slot, row, "was replaced"))
 }
 
