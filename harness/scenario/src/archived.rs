@@ -42,7 +42,8 @@ pub fn write_archived(
         for_each_value(name, table, &mut |path, value| {
             let Value::String(text) = value else { return };
             strings.push((path.to_string(), text.clone()));
-            if name == "servers" && !path.ends_with(".image") {
+            let is_input_file = name == "inputs" && path.split('.').skip(2).eq(["file"]);
+            if is_input_file || (name == "servers" && !path.ends_with(".image")) {
                 files.extend(config.cluster().and_then(|spec| file_in(&spec.folder, text)));
             }
             let replaced = secrets.map(|secrets| secrets.replace_in_setting(path, text));
@@ -62,7 +63,7 @@ pub fn write_archived(
     ArchivedScenario { text, masked, files, strings }
 }
 
-/// The path that a value of `[servers]` is, if it names a recipe or a schema in this folder.
+/// The path that a value is, if it names a file such as a recipe or a schema in this folder.
 fn file_in(folder: &Path, text: &str) -> Option<PathBuf> {
     folder.join(text).is_file().then(|| text.into())
 }

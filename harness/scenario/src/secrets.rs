@@ -5,6 +5,7 @@
 //! is distinctive, since masking the password "app" would garble every log.
 
 mod flows;
+mod search;
 mod stand_ins;
 
 use crate::config::ServiceConfig;
@@ -201,12 +202,9 @@ impl Secrets {
     pub fn mask(&self, text: &str) -> String {
         let mut masked = text.to_string();
         // One secret may contain another, so the longest goes first.
-        let mut values: Vec<&String> = self.values.iter().collect();
-        values.sort_by_key(|value| Reverse(value.len()));
-        for value in values {
-            if masked.contains(value.as_str()) {
-                masked = masked.replace(value.as_str(), MASK);
-            }
+        let found = search::occurrences(&self.values, text).into_iter();
+        for (_, value) in BTreeSet::from_iter(found.map(|(_, it)| (Reverse(it.len()), it))) {
+            masked = masked.replace(value.as_str(), MASK);
         }
         for password in url_passwords(&masked).into_iter().rev() {
             masked.replace_range(password, MASK);
@@ -222,6 +220,11 @@ impl Secrets {
     /// The bytes of the password or the token in each URL of a text.
     pub fn in_urls(text: &str) -> Vec<Range<usize>> {
         url_passwords(text)
+    }
+
+    /// Each occurrence of one of these secrets in a text, with its offset. None may be empty.
+    pub fn occurrences<'s>(secrets: &'s BTreeSet<String>, text: &str) -> Vec<(usize, &'s String)> {
+        search::occurrences(secrets, text)
     }
 
     /// Whether a password is one of the defaults that everybody knows.

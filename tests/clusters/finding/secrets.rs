@@ -119,3 +119,44 @@ fn a_secret_that_is_too_short_or_common_to_replace_is_named() {
     let names: Vec<String> = Secrets::default().add_script(script).into_iter().collect();
     assert_eq!(names, ["--password", "PGPASSWORD"]);
 }
+
+#[test]
+fn a_token_a_webhook_and_a_salt_are_recognised_without_a_secret_name() {
+    let token = ["ghp", "Made0Up1Made2Up3Made4Up5"].join("_");
+    let hook = "https://hooks.slack.com/services/T0/B0/";
+    let files = [
+        (format!("clone({token:?})"), token.as_str()),
+        (format!("NOTIFY={hook}MadeUp1234"), "MadeUp1234"),
+        ("ENCRYPTION_SALT=made-up".to_string(), "made-up"),
+    ];
+    for (text, secret) in files {
+        assert_eq!(replaced("a.env", &text), text.replace(secret, &"x".repeat(secret.len())));
+    }
+    for code in ["sk_buff_queue_length_2", "url = 'https://hooks.slack.com/services/' + path"] {
+        assert_eq!(replaced("a.py", code), code);
+    }
+}
+
+#[test]
+fn a_private_key_is_recognised_and_a_mention_of_one_is_not() {
+    let body = "MadeUp0123".repeat(5);
+    let pem = |kind: &str, end: &str| {
+        format!("-----BEGIN {kind}-----{end}{body}{end}-----END {kind}-----{end}")
+    };
+    let keys = [
+        pem("RSA PRIVATE KEY", "\r\n"),
+        pem("PGP PRIVATE KEY BLOCK", "\n"),
+        format!("{{\"account\": \"{}\"}}", pem("PRIVATE KEY", "\\n")),
+        format!("{{\"kty\": \"EC\", \"d\": \"{body}\"}}"),
+    ];
+    for key in keys {
+        assert!(Secrets::has_private_key(Path::new("a"), key.as_bytes()), "{key}");
+        assert_eq!(replaced("a", &key), key.replace(&body, &"x".repeat(body.len())));
+    }
+    assert!(Secrets::has_private_key(Path::new("a.der"), b"\x30\x82\x04\xbe\x02\x01\x00\x30"));
+    assert!(Secrets::has_private_key(Path::new("a.p12"), b""));
+    let code = "pem.strip('-----BEGIN PRIVATE KEY-----').strip('-----END PRIVATE KEY-----')";
+    for other in [&pem("CERTIFICATE", "\n"), code] {
+        assert!(!Secrets::has_private_key(Path::new("a"), other.as_bytes()), "{other}");
+    }
+}

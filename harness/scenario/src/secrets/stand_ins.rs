@@ -5,13 +5,13 @@
 //! server, and every message keeps its length, on which the schedule of a run depends.
 
 mod named_values;
+mod shapes;
 
-use super::{NO_SECRETS, Secrets, is_secret, name_in, url_passwords};
+use super::{NO_SECRETS, Secrets, is_secret, name_in, search, url_passwords};
 use aftermath_core::cluster::Role;
 use aftermath_core::image::VolumeSource;
-use named_values::{Syntax, named_values, without_scheme};
+use named_values::{Syntax, is_salt_name, named_values, without_scheme};
 use std::collections::BTreeSet;
-use std::ops::Range;
 use std::path::{Path, PathBuf};
 
 const STAND_IN: u8 = b'x';
@@ -19,10 +19,28 @@ const STAND_IN: u8 = b'x';
 /// The folders in which Docker and Kubernetes give a container its secrets.
 const SECRET_FOLDERS: [&str; 2] = ["/run/secrets", "/var/run/secrets"];
 
+const KEY_STORES: [&str; 4] = ["jks", "keystore", "p12", "pfx"];
+
 impl Secrets {
     /// Adds the secret of a variable, if it has one.
     pub fn add_variable(&mut self, name: &str, value: &str) {
         self.add_named(name, value);
+        if is_salt_name(name) {
+            self.add(value);
+        }
+    }
+
+    /// Whether a file has a private key, in PEM, DER, a key store or another usual format.
+    pub fn has_private_key(path: &Path, bytes: &[u8]) -> bool {
+        let is_store = path.extension().is_some_and(|own| KEY_STORES.iter().any(|it| own == *it));
+        // A key in DER is a sequence that starts with a version, and a certificate is not.
+        let is_der = matches!(
+            bytes,
+            [0x30, 0x82, _, _, 2, 1, 0 | 3, ..]
+                | [0x30, 0x81, _, 2, 1, 0 | 1, ..]
+                | [0x30, 0..=0x7f, 2, 1, 0 | 1, ..]
+        );
+        is_store || is_der || !shapes::private_key_lines(&String::from_utf8_lossy(bytes)).is_empty()
     }
 
     /// Adds the secrets that a file gives away by their names, as in `password = "…"`. Returns the
@@ -36,6 +54,7 @@ impl Secrets {
         if self.is_mounted(path) {
             text.lines().for_each(|line| self.add(line.trim()));
         }
+        self.add_shapes(&text);
         let mut found = named_values(&text, Syntax::of_file(path, &text));
         for password in url_passwords(&text) {
             // A program may build the URL from a template.
@@ -48,7 +67,14 @@ impl Secrets {
 
     /// The same for a script or another value of the scenario.
     pub fn add_script(&mut self, script: &str) -> BTreeSet<String> {
+        self.add_shapes(script);
         self.add_found(&named_values(script, Syntax::Script))
+    }
+
+    fn add_shapes(&mut self, text: &str) {
+        for secret in shapes::private_key_lines(text).into_iter().chain(shapes::tokens(text)) {
+            self.add(secret);
+        }
     }
 
     fn add_found(&mut self, found: &[(&str, &str)]) -> BTreeSet<String> {
@@ -66,14 +92,25 @@ impl Secrets {
 
     /// Puts stand-ins in the place of all known secrets. Returns whether there was any.
     pub fn replace_in_file(&self, bytes: &mut [u8]) -> bool {
-        let mut found: Vec<Range<usize>> = Vec::new();
-        for value in &self.values {
-            let secret = without_scheme(value);
-            if secret == value || self.values.contains(secret) {
-                found.extend(occurrences(bytes, secret.as_bytes()));
-                if let Some(latin_1) = in_latin_1(secret).filter(|_| !secret.is_ascii()) {
-                    found.extend(occurrences(bytes, &latin_1));
-                }
+        // In the text, each byte that is not UTF-8 becomes a zero, so that the offsets stay.
+        let mut text = String::with_capacity(bytes.len());
+        for chunk in bytes.utf8_chunks() {
+            text.push_str(chunk.valid());
+            text.extend(chunk.invalid().iter().map(|_| '\0'));
+        }
+        let mut found = Vec::new();
+        for (start, secret) in search::occurrences(&self.values, &text) {
+            // The credentials after a scheme are a secret of their own.
+            if without_scheme(secret) == secret {
+                found.push(start..start + secret.len());
+            }
+        }
+        if text.as_bytes() != bytes {
+            let accented = self.values.iter().filter(|secret| !secret.is_ascii());
+            for secret in accented.filter_map(|secret| in_latin_1(without_scheme(secret))) {
+                let windows = bytes.windows(secret.len()).enumerate();
+                let starts = windows.filter(|(_, window)| *window == secret).map(|(at, _)| at);
+                found.extend(starts.map(|start| start..start + secret.len()));
             }
         }
         found.retain(|range| bytes[range.clone()].iter().any(|byte| *byte != STAND_IN));
@@ -129,13 +166,6 @@ pub(super) fn mounted_secrets(role: &Role, folder: &Path) -> Vec<PathBuf> {
         Some([Some(PathBuf::from(source.trim_start_matches("./"))), target])
     });
     sources.flatten().flatten().collect()
-}
-
-/// The places of a secret, which is not empty, in a file.
-fn occurrences(bytes: &[u8], secret: &[u8]) -> Vec<Range<usize>> {
-    let windows = bytes.windows(secret.len()).enumerate();
-    let matches = windows.filter(|(_, window)| window[0] == secret[0] && *window == secret);
-    matches.map(|(start, _)| start..start + secret.len()).collect()
 }
 
 fn in_latin_1(text: &str) -> Option<Vec<u8>> {

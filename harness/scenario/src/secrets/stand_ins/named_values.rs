@@ -19,6 +19,10 @@ const SETTINGS_ENDINGS: &[&str] = &["cfg", "cnf", "conf", "config", "env", "ini"
 /// These names are no ordinary words, so the next word is their value wherever they stand.
 const DIRECTIVES: [&str; 2] = ["masterauth", "requirepass"];
 
+/// The bytes before and after a name that are looked at. Minified code has thousands of names in one
+/// line, and must not be read again for each.
+const REACH: usize = 8 << 10;
+
 const QUOTES: [char; 2] = ['"', '\''];
 const BLANKS: [char; 2] = [' ', '\t'];
 
@@ -54,12 +58,14 @@ impl Syntax {
 pub fn named_values(text: &str, syntax: Syntax) -> Vec<(&str, &str)> {
     let mut found = Vec::new();
     for line in text.lines() {
-        let mut start = 0;
+        let mut start: usize = 0;
         for piece in line.split_inclusive(|letter| !is_of_name(letter)) {
             let name = piece.trim_end_matches(|letter| !is_of_name(letter));
-            if is_secret_name(name) {
-                let (before, rest) = line.split_at(start);
-                let mention = Mention { before, name, after: &rest[name.len()..], syntax };
+            if is_secret_name(name) || is_salt_name(name) {
+                let before = &line[line.ceil_char_boundary(start.saturating_sub(REACH))..start];
+                let end = start + name.len();
+                let after = &line[end..line.floor_char_boundary(end + REACH)];
+                let mention = Mention { before, name, after, syntax };
                 let value = mention.value().map(without_scheme).filter(|value| is_literal(value));
                 found.extend(value.map(|value| (name, value)));
             }
@@ -67,6 +73,12 @@ pub fn named_values(text: &str, syntax: Syntax) -> Vec<(&str, &str)> {
         }
     }
     found
+}
+
+/// Whether a name ends as `ENCRYPTION_SALT` does. A bare `salt` is too often a column or a variable.
+pub fn is_salt_name(name: &str) -> bool {
+    let last_word = name.rsplit_once(['_', '-']).map_or("", |(_, last)| last);
+    ["salt", "pepper"].iter().any(|word| last_word.eq_ignore_ascii_case(word))
 }
 
 pub fn without_scheme(value: &str) -> &str {
