@@ -6,7 +6,7 @@ use aftermath_tables::files;
 use std::path::Path;
 
 /// The largest configuration file, bytes.
-const CONFIG_MAX: u64 = 4 << 20;
+pub const CONFIG_MAX: u64 = 4 << 20;
 
 const BYTE_ORDER_MARK: &str = "\u{feff}";
 

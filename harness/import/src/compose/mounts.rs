@@ -12,7 +12,7 @@
 
 use super::kinds::Kind;
 use super::project::{Mount, Project, Provided, Service};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Component, Path, PathBuf};
 
 /// The starts of the folders in which the known servers keep their data.
@@ -38,6 +38,7 @@ pub fn of(service: &Service, kind: Kind, project: &Project, out: &Path) -> Resul
     for written in &service.tmpfs {
         mounts.add_tmpfs(written.split(':').next().unwrap_or_default());
     }
+    let shared = shared_sources(service, project);
     for mount in &service.volumes {
         let target = mount.target.trim_end_matches('/');
         let source = project.folder.join(&mount.source);
@@ -67,7 +68,7 @@ pub fn of(service: &Service, kind: Kind, project: &Project, out: &Path) -> Resul
             "bind" if is_file || source.is_dir() && !is_data => {
                 mounts.volumes.push(format!("{}:{target}", relative(&source, out)));
             }
-            "bind" | "volume" if is_data || !is_shared(mount, project) => {
+            "bind" | "volume" if is_data || !shared.contains(&mount.source) => {
                 mounts.volumes.push(target.to_string());
             }
             "bind" | "volume" => {
@@ -112,10 +113,17 @@ impl Mounts {
     }
 }
 
-fn is_shared(mount: &Mount, project: &Project) -> bool {
-    let uses_it = |service: &&Service| service.volumes.iter().any(|it| it.source == mount.source);
-    !mount.source.is_empty()
-        && project.services.values().filter(uses_it).map(Service::count).sum::<u32>() > 1
+/// The sources of a service's volumes that several containers mount.
+fn shared_sources<'a>(service: &'a Service, project: &'a Project) -> BTreeSet<&'a String> {
+    let sources = |it: &'a Service| BTreeSet::from_iter(it.volumes.iter().map(|it| &it.source));
+    let mut users = BTreeMap::from_iter(sources(service).into_iter().map(|source| (source, 0)));
+    for other in project.services.values() {
+        for source in sources(other) {
+            users.entry(source).and_modify(|count| *count += other.count());
+        }
+    }
+    users.retain(|source, count| !source.is_empty() && *count > 1);
+    users.into_keys().collect()
 }
 
 fn shared_name(source: &Path, project: &Project) -> String {

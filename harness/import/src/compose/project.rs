@@ -1,13 +1,16 @@
 //! A Compose file as `docker compose config --format json` prints it. That command needs no engine,
 //! and resolves variables, `env_file`, `include`, `extends`, profiles and all short forms.
 
-use crate::encoding::ConfigFile;
+use crate::encoding::{CONFIG_MAX, ConfigFile};
 use aftermath_core::image::script_of_words;
 use serde::Deserialize;
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
+
+/// The most services of a project, and the most replicas of one. A scenario has far fewer hosts.
+const SERVICES_MAX: usize = 128;
 
 /// The plug-in of Docker, and the same program by itself.
 const COMMANDS: [&[&str]; 2] = [&["docker", "compose"], &["docker-compose"]];
@@ -153,14 +156,25 @@ impl Project {
         let mut value: Value = serde_json::from_str(&json)
             .map_err(|error| format!("it is not JSON ({error}); {help}"))?;
         unescape(&mut value);
+        if value["services"].as_object().is_some_and(|all| all.len() > SERVICES_MAX) {
+            return Err(format!(
+                "it has more than {SERVICES_MAX} services\nGive --from a file with only those under \
+                 test."
+            ));
+        }
         // Each service is read by itself first, so that an error names it.
         for (name, service) in value["services"].as_object().into_iter().flatten() {
             // The error of the parser would quote the value, which may be a secret.
-            Service::deserialize(service).map_err(|_| {
+            let service = Service::deserialize(service).map_err(|_| {
                 format!(
                     "the service `{name}` is not in the form that Compose resolves it to; {help}"
                 )
             })?;
+            if service.count() as usize > SERVICES_MAX {
+                return Err(format!(
+                    "the service `{name}` has more than {SERVICES_MAX} replicas; lower that number"
+                ));
+            }
         }
         let project = Project::deserialize(&value)
             .map_err(|_| format!("it lacks the `name` or the `services` of a project; {help}"))?;
@@ -201,6 +215,10 @@ fn resolve<'a>(
         version.is_some_and(|it| it.status.success() && !it.stdout.starts_with(b"1."))
     };
     let paths = Vec::from_iter(files.map(|file| file.to_string_lossy()));
+    let size = |path: &str| Path::new(path).metadata().map_or(0, |file| file.len());
+    if paths.iter().any(|path| size(path) > CONFIG_MAX) {
+        return Err(too_large());
+    }
     let mut arguments = Vec::from_iter(paths.iter().flat_map(|path| ["--file", path]));
     arguments.extend(["config", "--format", "json"]);
     let Some(output) = COMMANDS.into_iter().find(is_usable).and_then(|it| run(it, &arguments))
@@ -218,8 +236,18 @@ fn resolve<'a>(
         let why = errors.trim().lines().next_back().unwrap_or_default();
         return Err(format!("`docker compose config` rejects it: {why}"));
     }
+    if output.stdout.len() as u64 > CONFIG_MAX {
+        return Err(too_large());
+    }
     let unset = errors.lines().filter(|line| line.contains("variable is not set"));
     let messages =
         unset.map(|line| line.rsplit("msg=").next().unwrap_or(line).replace(['"', '\\'], ""));
     Ok((String::from_utf8_lossy(&output.stdout).into_owned(), messages.collect()))
+}
+
+fn too_large() -> String {
+    let mebibytes = CONFIG_MAX >> 20;
+    format!(
+        "it is larger than {mebibytes} MiB\nGive --from a file with only the services under test."
+    )
 }

@@ -218,12 +218,13 @@ fn order(roles: &mut [Role]) {
     let tasks = roles.iter().filter(|role| role.kind == Kind::Task);
     let tasks = Vec::from_iter(tasks.map(|role| (role.name.clone(), role.image.clone())));
     for (task, task_image) in tasks {
+        let before_task = awaited_by(roles, &task);
         for number in 0..roles.len() {
             let Role { name, kind, image, .. } = &roles[number];
             if *kind == Kind::Program
                 && *image == task_image
-                && !waits_for(roles, &task, name, 0)
-                && !waits_for(roles, name, &task, 0)
+                && !before_task.contains(name)
+                && !awaited_by(roles, name).contains(&task)
             {
                 roles[number].after.insert(task.clone());
             }
@@ -231,9 +232,17 @@ fn order(roles: &mut [Role]) {
     }
 }
 
-/// Compose rejects a cycle, but saved JSON may have been edited, so the depth is limited.
-fn waits_for(roles: &[Role], waiting: &str, awaited: &str, depth: usize) -> bool {
-    let mut earlier = roles.iter().filter(|role| role.name == waiting).flat_map(|role| &role.after);
-    depth < roles.len()
-        && earlier.any(|name| name == awaited || waits_for(roles, name, awaited, depth + 1))
+/// All roles for which one waits, directly or not. Saved JSON may have been edited into a cycle.
+fn awaited_by(roles: &[Role], waiting: &str) -> BTreeSet<String> {
+    let after = BTreeMap::from_iter(roles.iter().map(|role| (role.name.as_str(), &role.after)));
+    let mut awaited = BTreeSet::new();
+    let mut open = vec![waiting];
+    while let Some(name) = open.pop() {
+        for earlier in after[name] {
+            if awaited.insert(earlier.clone()) {
+                open.push(earlier);
+            }
+        }
+    }
+    awaited
 }

@@ -28,7 +28,8 @@ const ISSUED_STARTS: [&str; 9] =
 /// Programs check these starts of a key.
 const KEPT_STARTS: [&str; 6] = ["base64:", "pk_test_", "rk_test_", "sk_test_", "whsec_", "SG."];
 
-const QUOTES: [&str; 3] = ["", "'", "\""];
+/// Only this much of the end of a name is looked at, so that a long list is not read again for each entry.
+const NAME_BYTES_MAX: usize = 200;
 
 /// The options of commands whose value is a password.
 const OPTIONS: [&str; 5] = ["--requirepass", "--masterauth", "--pass", "--password", "--token"];
@@ -91,8 +92,14 @@ fn texts(service: &mut Service) -> Vec<(String, String, &mut String)> {
     texts
 }
 
-/// The stand-in for each secret of the project.
-fn stand_ins(project: &mut Project) -> BTreeMap<String, String> {
+/// The stand-ins for the secrets of a project.
+struct StandIns {
+    by_secret: BTreeMap<String, String>,
+    /// The secrets that look random, and so are replaced wherever they stand.
+    distinctive: BTreeSet<String>,
+}
+
+fn stand_ins(project: &mut Project) -> StandIns {
     let mut secrets = BTreeSet::new();
     let mut ordinary: BTreeSet<String> = project.services.keys().cloned().collect();
     for (name, before, text) in project.services.values_mut().flat_map(texts) {
@@ -103,31 +110,37 @@ fn stand_ins(project: &mut Project) -> BTreeMap<String, String> {
     }
     // A password that is also a name hides nothing, and a program may have it as its default.
     secrets.retain(|secret| !ordinary.contains(secret) && !Secrets::is_well_known(secret));
-    let numbered = secrets.into_iter().enumerate();
-    let mut stand_ins: BTreeMap<String, String> =
-        numbered.map(|(number, secret)| (secret.clone(), stand_in(&secret, number))).collect();
+    let numbered = secrets.iter().zip(0..);
+    let mut stand_ins = StandIns {
+        by_secret: numbered.map(|(it, number)| (it.clone(), stand_in(it, number))).collect(),
+        distinctive: secrets.iter().filter(|secret| looks_random(secret)).cloned().collect(),
+    };
     // A word such as "development" may stand elsewhere with another meaning, or with the same one.
-    let all_texts = project.services.values_mut().flat_map(texts);
-    let rests = all_texts.map(|(name, before, text)| replaced(&name, &before, text, &stand_ins));
-    let rests = Vec::from_iter(rests);
-    stand_ins.retain(|secret, _| !rests.iter().any(|rest| still_has(rest, secret)));
-    for password in passwords_in_files(project, &Vec::from_iter(stand_ins.keys().map(|it| &**it))) {
-        stand_ins.remove(&password);
+    let mut kept = BTreeSet::new();
+    for (name, before, text) in project.services.values_mut().flat_map(texts) {
+        kept.extend(still_in(&replaced(&name, &before, text, &stand_ins), &secrets));
+    }
+    secrets.retain(|secret| !kept.contains(secret));
+    for secret in kept.into_iter().chain(passwords_in_files(project, &secrets)) {
+        stand_ins.by_secret.remove(&secret);
+        stand_ins.distinctive.remove(&secret);
     }
     stand_ins
 }
 
-/// A short secret counts only as a whole word.
-fn still_has(text: &str, secret: &str) -> bool {
-    text.match_indices(secret).any(|(at, _)| {
-        let is_within_word = text[..at].ends_with(char::is_alphanumeric)
+/// The secrets that a text has. A short one counts only as a whole word.
+fn still_in(text: &str, secrets: &BTreeSet<String>) -> Vec<String> {
+    let mut found = Secrets::occurrences(secrets, text);
+    found.retain(|(at, secret)| {
+        let is_within_word = text[..*at].ends_with(char::is_alphanumeric)
             || text[at + secret.len()..].starts_with(char::is_alphanumeric);
         secret.len() >= DISTINCTIVE_LENGTH || !is_within_word
-    })
+    });
+    found.into_iter().map(|(_, secret)| secret.clone()).collect()
 }
 
 /// Those of the secrets that are passwords of servers, and that a service has only from a mounted file.
-fn passwords_in_files(project: &mut Project, secrets: &[&str]) -> Vec<String> {
+fn passwords_in_files(project: &mut Project, secrets: &BTreeSet<String>) -> Vec<String> {
     let own_texts = project.services.values_mut().map(|service| {
         Vec::from_iter(texts(service).into_iter().map(|(_, _, text)| decoded(text))).join("\n")
     });
@@ -135,15 +148,18 @@ fn passwords_in_files(project: &mut Project, secrets: &[&str]) -> Vec<String> {
     let mut of_servers = BTreeSet::new();
     let mut only_in_files = BTreeSet::new();
     for ((name, service), own) in project.services.iter().zip(own_texts) {
-        let (written, others): (Vec<&str>, Vec<&str>) =
-            secrets.iter().partition(|secret| own.contains(**secret));
-        let mounted = mounted_text::found_in(service, project, &others);
+        let written = Secrets::occurrences(secrets, &own).into_iter().map(|(_, secret)| secret);
+        let written = BTreeSet::from_iter(written);
+        let mut mounted = BTreeSet::new();
+        if written.len() < secrets.len() {
+            mounted = &mounted_text::found_in(service, project, secrets) - &written;
+        }
         if matches!(kinds::of(name, service, project), Kind::Server(_)) {
             of_servers.extend(written.iter().chain(&mounted).copied());
         }
         // A password in a URL is that of a server too, whatever its image is called.
-        let in_urls = Vec::from_iter(Secrets::in_urls(&own).into_iter().map(|place| &own[place]));
-        of_servers.extend(written.iter().filter(|secret| in_urls.contains(secret)));
+        of_servers
+            .extend(Secrets::in_urls(&own).into_iter().filter_map(|it| secrets.get(&own[it])));
         only_in_files.extend(mounted);
     }
     of_servers.intersection(&only_in_files).map(ToString::to_string).collect()
@@ -229,20 +245,27 @@ fn tokens(text: &str) -> Vec<Range<usize>> {
 fn after_names(text: &str) -> Vec<Range<usize>> {
     let is_end = |next: char| next.is_whitespace() || "&;\"'".contains(next);
     let mut places = Vec::new();
+    let mut end = 0;
     for (at, separator) in text.match_indices(['=', ' ', ':']) {
-        let head = text[..at].strip_suffix('"').filter(|_| separator == ":");
+        let before = &text[text.ceil_char_boundary(at.saturating_sub(NAME_BYTES_MAX))..at];
+        let head = before.strip_suffix('"').filter(|_| separator == ":");
         let is_json = head.is_some();
-        let mut words =
-            head.unwrap_or(&text[..at]).rsplit(|it: char| is_end(it) || "?,".contains(it));
+        let mut words = head.unwrap_or(before).rsplit(|it: char| is_end(it) || "?,".contains(it));
         let key = words.next().unwrap_or_default();
         let rest = if is_json { text[at + 1..].trim_start() } else { &text[at + 1..] };
         let rest = rest.strip_prefix(['"', '\'']).unwrap_or(rest);
-        let value = rest.split(is_end).next().unwrap_or_default();
+        let start = text.len() - rest.len();
+        // The values of all entries of a list such as `a=1,b=2` end at the same place.
+        if start >= end {
+            end = start + rest.find(is_end).unwrap_or(rest.len());
+        } else if places.last().is_some_and(|last: &Range<usize>| last.end == end) {
+            continue;
+        }
+        let value = &text[start..end];
         // PostgreSQL's option of this name chooses a method.
         let is_named = (separator == "=" || is_json) && key != "--auth" && is_secret(key, value);
         if is_named || OPTIONS.contains(&key) {
-            let start = text.len() - rest.len();
-            places.push(without_user(key, text, start..start + value.len()));
+            places.push(without_user(key, text, start..end));
         }
     }
     places
@@ -277,34 +300,49 @@ fn looks_random(value: &str) -> bool {
         && !value.contains([' ', ':'])
 }
 
-fn replaced(name: &str, before: &str, text: &str, stand_ins: &BTreeMap<String, String>) -> String {
-    let mut replaced = text.to_string();
-    for place in places(name, before, text).into_iter().rev() {
-        if let Some(stand_in) = stand_ins.get(&decoded(&text[place.clone()])) {
-            replaced.replace_range(place, stand_in);
-        }
+fn replaced(name: &str, before: &str, text: &str, stand_ins: &StandIns) -> String {
+    let stand_in = |secret: &str| stand_ins.by_secret.get(secret);
+    let mut changes = Vec::new();
+    for place in places(name, before, text) {
+        changes.extend(stand_in(&decoded(&text[place.clone()])).map(|new| (place, new)));
     }
-    // The clients of MySQL and Redis take a password after these options.
-    for (secret, stand_in) in stand_ins {
-        if before == "-a" && replaced == *secret {
-            replaced.clone_from(stand_in);
-        }
-        for (option, quote) in
-            [" -p", " -a "].into_iter().flat_map(|it| QUOTES.map(|quote| (it, quote)))
-        {
-            let written = |password| format!("{option}{quote}{password}{quote} ");
-            let padded = format!(" {replaced} ").replace(&written(secret), &written(stand_in));
-            replaced = padded[1..padded.len() - 1].to_string();
-        }
+    for place in after_short_options(before, text) {
+        changes.extend(stand_in(&text[place.clone()]).map(|new| (place, new)));
+    }
+    for (at, secret) in Secrets::occurrences(&stand_ins.distinctive, text) {
+        changes.push((at..at + secret.len(), &stand_ins.by_secret[secret]));
     }
     // One secret may contain another, so the longest goes first.
-    let mut distinctive = Vec::from_iter(stand_ins);
-    distinctive.retain(|(secret, _)| looks_random(secret));
-    distinctive.sort_by_key(|(secret, _)| Reverse(secret.len()));
-    for (secret, stand_in) in distinctive {
-        replaced = replaced.replace(secret, stand_in);
+    changes.sort_by_key(|(place, _)| (place.start, Reverse(place.end)));
+    let mut replaced = String::new();
+    let mut done = 0;
+    for (place, new) in changes {
+        if place.start >= done {
+            replaced += &text[done..place.start];
+            replaced += new;
+            done = place.end;
+        }
     }
-    replaced
+    replaced + &text[done..]
+}
+
+/// The values of `-p` and `-a`, after which the clients of MySQL and Redis take a password.
+fn after_short_options(before: &str, text: &str) -> Vec<Range<usize>> {
+    let mut places = Vec::new();
+    if before == "-a" {
+        places.push(0..text.len());
+    }
+    for (at, option) in text.match_indices("-p").chain(text.match_indices("-a ")) {
+        if at > 0 && !text[..at].ends_with(' ') {
+            continue;
+        }
+        let rest = &text[at + option.len()..];
+        let quote = rest.chars().next().filter(|first| ['\'', '"'].contains(first));
+        let start = at + option.len() + quote.map_or(0, char::len_utf8);
+        let length = text[start..].find(quote.unwrap_or(' ')).unwrap_or(text.len() - start);
+        places.push(start..start + length);
+    }
+    places
 }
 
 /// A text of hexadecimal digits, which is also Base64 and needs no escape. It has the secret's length,

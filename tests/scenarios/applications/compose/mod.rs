@@ -228,3 +228,59 @@ fn compose_gets_the_override_file_or_the_files_that_are_named() {
     init(&scratch, "compose.yaml --from test.yaml")
         .complains("compose.yaml --file test.yaml config");
 }
+
+#[test]
+fn each_of_many_passwords_gets_the_same_stand_in_wherever_it_is() {
+    let scratch = Scratch::new("compose-many");
+    let mut environment = serde_json::Map::new();
+    for number in 0..200 {
+        let password = format!("made-up-word-{number}");
+        environment.insert(format!("DB{number}_PASSWORD"), password.clone().into());
+        environment.insert(format!("NOTE{number}"), format!("uses {password}.").into());
+    }
+    let web = json!({ "image": "web", "environment": environment });
+    scratch
+        .write("compose.json", json!({ "name": "shop", "services": { "web": web } }).to_string());
+    init(&scratch, "compose.json").exits(0);
+    let text = text_of(&scratch.at("shop.toml"));
+    assert!(!text.contains("made-up-word"), "{text}");
+    let scenario: toml::Table = text.parse().unwrap();
+    let value = |name: String| scenario["nodes"][0]["vars"][&name].as_str().unwrap().to_string();
+    for number in 0..200 {
+        let password = value(format!("DB{number}_PASSWORD"));
+        assert_eq!(value(format!("NOTE{number}")), format!("uses {password}."));
+    }
+}
+
+#[test]
+fn services_that_all_wait_for_each_other_are_ordered() {
+    let scratch = Scratch::new("compose-dense");
+    let mut services = json!({ "task": { "image": "app", "command": ["migrate"] } });
+    let mut earlier = json!({});
+    for name in (0..40).map(|number| format!("s{number}x")) {
+        services[&name] = json!({ "image": "app", "depends_on": earlier });
+        earlier[&name] = json!({ "condition": "service_started" });
+    }
+    services["task"]["depends_on"] = earlier;
+    services["last"] = json!({ "image": "app" });
+    scratch.write("compose.json", json!({ "name": "shop", "services": services }).to_string());
+    init(&scratch, "compose.json").exits(0);
+    assert_eq!(text_of(&scratch.at("shop.toml")).matches("after = [\"task\"]").count(), 1);
+}
+
+#[test]
+fn a_project_above_a_limit_is_refused() {
+    let scratch = Scratch::new("compose-large");
+    let many = (0..129).map(|number| (format!("s{number}x"), json!({ "image": "app" })));
+    for (services, error) in [
+        (Value::from_iter(many), "more than 128 services"),
+        (json!({ "web": { "image": "app", "scale": u32::MAX } }), "more than 128 replicas"),
+    ] {
+        scratch.write("compose.json", json!({ "name": "shop", "services": services }).to_string());
+        init(&scratch, "compose.json").exits(2).complains(error);
+    }
+    for name in ["compose.json", "compose.yaml"] {
+        scratch.write(name, vec![b' '; 5 << 20]);
+        init(&scratch, name).exits(2).complains("larger than 4 MiB");
+    }
+}
