@@ -56,15 +56,18 @@ impl Baseline {
     /// A file that cannot be read or is no baseline, with what is the matter.
     pub fn read(path: &Path) -> Result<Option<Baseline>, BaselineError> {
         let told = |what: String| BaselineError(format!("{}: {what}", path.display()));
-        // A device may have no end, and a pipe no beginning.
-        if path.metadata().is_ok_and(|there| !there.is_file()) {
-            return Err(told("cannot be read: not a regular file".to_string()));
+        match path.metadata() {
+            Err(error) if error.kind() == ErrorKind::NotFound => return Ok(None),
+            // A device may have no end, and a pipe no beginning.
+            Ok(there) if !there.is_file() => {
+                return Err(told("cannot be read: not a regular file".to_string()));
+            }
+            Ok(there) if there.len() > BYTES_MAX => return Err(told(too_large())),
+            _ => {}
         }
-        match std::fs::read_to_string(path) {
-            Ok(text) => parse(&text).map(Some).map_err(told),
-            Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
-            Err(error) => Err(told(format!("cannot be read: {error}"))),
-        }
+        let text = std::fs::read_to_string(path);
+        let text = text.map_err(|error| told(format!("cannot be read: {error}")))?;
+        parse(&text).map(Some).map_err(told)
     }
 
     /// Reads the text of one.
@@ -77,7 +80,12 @@ impl Baseline {
     /// # Errors
     /// When it cannot be written; what was there is there still.
     pub fn write(&self, path: &Path) -> io::Result<()> {
-        write_whole(path, &self.text())
+        let text = self.text();
+        let values = self.rows.values().flat_map(|row| row.values.values()).map(Vec::len);
+        if text.len() as u64 > BYTES_MAX || values.sum::<usize>() > VALUES_MAX {
+            return Err(io::Error::other(too_large()));
+        }
+        write_whole(path, &text)
     }
 
     pub fn text(&self) -> String {
@@ -205,13 +213,15 @@ fn budgets(value: &toml::Value) -> Result<Vec<Budget>, String> {
 
 fn rows(value: &toml::Value) -> Result<Rows, String> {
     let mut rows = Rows::new();
+    let mut room = VALUES_MAX;
     for (scenario, cases) in table(value, "measured")? {
         for (case, strategies) in table(cases, scenario)? {
             for (strategy, measured) in table(strategies, case)? {
                 let scenario = scenario.clone();
                 let case = case.clone();
                 let name = CaseName { scenario, case, strategy: strategy.clone() };
-                let row = row(table(measured, strategy)?).map_err(|e| format!("{name}: {e}"))?;
+                let row = row(table(measured, strategy)?, &mut room)
+                    .map_err(|e| format!("{name}: {e}"))?;
                 rows.insert(name, row);
             }
         }
@@ -223,7 +233,8 @@ fn table<'a>(value: &'a toml::Value, name: &str) -> Result<&'a toml::Table, Stri
     value.as_table().ok_or_else(|| format!("`{name}` is not a table"))
 }
 
-fn row(measured: &toml::Table) -> Result<Row, String> {
+/// `room` is the number of values that the file may still have.
+fn row(measured: &toml::Table, room: &mut usize) -> Result<Row, String> {
     let seeds = measured.get("seeds").and_then(toml::Value::as_str).and_then(range);
     let seeds = seeds.ok_or("`seeds` is missing or not a range such as \"0..4\"")?;
     let strata = match measured.get("strata") {
@@ -261,9 +272,7 @@ fn row(measured: &toml::Table) -> Result<Row, String> {
     let runs = usize::try_from(row.len()).ok().filter(|runs| *runs <= RUNS_MAX);
     let runs = runs.ok_or("there are too many runs")?;
     // A few lines must not ask for more memory than there is.
-    if runs.saturating_mul(flat.len()) > VALUES_MAX {
-        return Err(format!("{} quantities of {runs} runs exceed the size limit", flat.len()));
-    }
+    *room = room.checked_sub(runs.saturating_mul(flat.len())).ok_or_else(too_large)?;
     for (name, value) in flat {
         let read = |value: &toml::Value| {
             Value::read(&name, value)
@@ -291,7 +300,18 @@ fn settings(value: &toml::Value) -> Result<Settings, String> {
     table(value, SETTING)?.iter().map(setting).collect()
 }
 
-/// Most values of a row: one for each quantity and run.
+fn too_large() -> String {
+    format!(
+        "it exceeds the size limit of {} MiB or {} million values\nUse fewer seeds, or a baseline \
+         for each scenario.",
+        BYTES_MAX >> 20,
+        VALUES_MAX / 1_000_000
+    )
+}
+
+/// The largest file. Unlike the baseline of a sweep, it has values for each seed.
+const BYTES_MAX: u64 = 64 << 20;
+/// Most values of a file: one for each quantity and run of each row.
 const VALUES_MAX: usize = 20_000_000;
 /// Most runs that a baseline holds.
 pub const RUNS_MAX: usize = 100_000;
@@ -430,6 +450,14 @@ mod tests {
             let error = Baseline::parse(&broken).expect_err(&broken).to_string();
             assert!(error.contains(word), "`{word}` is missing in: {error}\n{broken}");
         }
+    }
+
+    #[test]
+    fn the_rows_of_a_file_share_one_limit() {
+        let measured: toml::Table = "seeds = '0..4'\nlost = 0".parse().expect("a row");
+        let mut room = 7;
+        assert!(row(&measured, &mut room).is_ok());
+        assert_eq!(row(&measured, &mut room), Err(too_large()));
     }
 
     #[test]

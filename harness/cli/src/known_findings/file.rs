@@ -4,10 +4,16 @@ use super::entry::KnownFinding;
 use aftermath_record::summary::symptom::Symptom;
 use aftermath_runner::sweep::programs::is_swept_fault;
 use serde::Deserialize;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use toml_edit::{Array, ArrayOfTables, DocumentMut, InlineTable, Item, Table, Value, value};
 
 const FORMAT_VERSION: i64 = 1;
+
+/// The largest file. It has room for over 10,000 findings.
+pub const BYTES_MAX: u64 = 4 << 20;
+
+/// The keys that together tell one finding from all others.
+const IDENTITY: [&str; 3] = ["name", "scenario", "case"];
 
 /// The text of a file without findings.
 pub const EMPTY: &str = "\
@@ -61,17 +67,17 @@ pub fn parse(text: &str) -> Result<(DocumentMut, Vec<KnownFinding>), String> {
 /// Makes the document list these findings.
 pub fn update(document: &mut DocumentMut, findings: &[KnownFinding]) {
     let earlier = document.remove("finding").and_then(|item| item.into_array_of_tables().ok());
+    let mut by_identity = BTreeMap::new();
+    for table in earlier.iter().flatten() {
+        by_identity.insert(IDENTITY.map(|key| table.get(key).and_then(Item::as_str)), table);
+    }
     let mut tables = ArrayOfTables::new();
     for finding in findings {
-        let identity =
-            [("name", &finding.name), ("scenario", &finding.scenario), ("case", &finding.case)];
-        let is_same = |table: &&Table| {
-            identity.iter().all(|(key, text)| table.get(key).and_then(Item::as_str) == Some(text))
-        };
-        let mut table = earlier.iter().flatten().find(is_same).cloned().unwrap_or_default();
-        for (key, text) in
-            identity.into_iter().chain([("options", &finding.options), ("reason", &finding.reason)])
-        {
+        let identity = [&finding.name, &finding.scenario, &finding.case];
+        let same = by_identity.get(&identity.map(|text| Some(text.as_str())));
+        let mut table: Table = same.copied().cloned().unwrap_or_default();
+        let others = [("options", &finding.options), ("reason", &finding.reason)];
+        for (key, text) in IDENTITY.into_iter().zip(identity).chain(others) {
             table.entry(key).or_insert(value(text));
         }
         table["symptoms"] = value(one_per_line(&finding.symptoms));

@@ -12,9 +12,9 @@ use aftermath_record::record::Record;
 use aftermath_record::summary::findings::Finding;
 use aftermath_record::summary::symptom::Symptom;
 use aftermath_record::summary::{Report, Row};
+use aftermath_tables::files;
 use entry::KnownFinding;
-use std::fs;
-use std::io::ErrorKind;
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use toml_edit::DocumentMut;
 
@@ -22,6 +22,8 @@ pub struct KnownFindings {
     path: PathBuf,
     document: DocumentMut,
     findings: Vec<KnownFinding>,
+    /// The indices of the findings that have a symptom at each place, for any fault and case.
+    by_place: BTreeMap<String, Vec<usize>>,
     /// The options that choose the runs of this sweep.
     options: String,
 }
@@ -42,29 +44,29 @@ impl KnownFindings {
         may_be_missing: bool,
     ) -> Result<KnownFindings, String> {
         let located = |why: &str| format!("{}: {}", path.display(), why.trim_end());
-        let text = match fs::read_to_string(path) {
-            Ok(text) if !text.trim().is_empty() => text,
-            Err(error) if error.kind() == ErrorKind::InvalidData => {
-                return Err(located("save it as UTF-8"));
-            }
-            Err(error) if error.kind() != ErrorKind::NotFound => {
-                return Err(located(&error.to_string()));
-            }
-            Err(_) if !may_be_missing => {
-                return Err(located("there is no such baseline; add --bless to write it"));
-            }
-            Ok(_) | Err(_) => file::EMPTY.to_string(),
-        };
+        let mut text = String::new();
+        if path.try_exists().map_err(|error| located(&error.to_string()))? {
+            let bytes = files::bytes(path, file::BYTES_MAX)
+                .map_err(|why| located(&format!("{why}; name a baseline that --bless wrote")))?;
+            text = String::from_utf8(bytes).map_err(|_| located("save it as UTF-8"))?;
+        } else if !may_be_missing {
+            return Err(located("there is no such baseline; add --bless to write it"));
+        }
+        if text.trim().is_empty() {
+            text = file::EMPTY.to_string();
+        }
         let (document, findings) = file::parse(&text).map_err(|why| located(&why))?;
-        Ok(KnownFindings { path: path.to_path_buf(), document, findings, options })
+        let by_place = by_place(&findings);
+        Ok(KnownFindings { path: path.to_path_buf(), document, findings, by_place, options })
     }
 
     /// Notes in a record what the baseline says about its run.
     pub fn mark(&self, record: &mut Record) {
-        let own =
-            self.findings.iter().filter(|it| it.is_of(&record.run.scenario, &record.run.case));
+        let is_own = |it: &&KnownFinding| it.is_of(&record.run.scenario, &record.run.case);
         let known = Symptom::of(record).filter(|_| Symptom::is_evidence(record)).and_then(|seen| {
-            let at_place = own.clone().filter(|finding| finding.at_place_of(&seen).is_some());
+            let near = self.by_place.get(&seen.place)?.iter().map(|index| &self.findings[*index]);
+            let at_place =
+                near.filter(is_own).filter(|finding| finding.at_place_of(&seen).is_some());
             let finding = at_place.min_by_key(|finding| !finding.accepts(&seen))?;
             let is_worse = !finding.accepts(&seen);
             Some(KnownAs { name: finding.name.clone(), reason: finding.reason.clone(), is_worse })
@@ -72,6 +74,7 @@ impl KnownFindings {
         let Some(history) = &mut record.history else { return };
         history.steps.known = known;
         if let Some(plan) = &mut history.steps.sweep {
+            let own = self.findings.iter().filter(is_own);
             let expected = own.filter(|finding| finding.options == self.options);
             plan.known_findings = expected.map(|finding| finding.name.clone()).collect();
         }
@@ -106,10 +109,20 @@ impl KnownFindings {
         }
         let fixed = self.findings.extract_if(.., |finding| finding.symptoms.is_empty());
         blessed.removed.extend(fixed.map(|finding| finding.name));
+        self.by_place = by_place(&self.findings);
         file::update(&mut self.document, &self.findings);
+        let text = self.document.to_string();
+        if text.len() as u64 > file::BYTES_MAX {
+            return Err(format!(
+                "{} was not written, because it would be larger than {} MiB\nGive each scenario a \
+                 baseline of its own.",
+                self.path.display(),
+                file::BYTES_MAX >> 20
+            ));
+        }
         // A link to the baseline must stay a link.
         let target = self.path.canonicalize().unwrap_or(self.path.clone());
-        write_whole(&target, &self.document.to_string())
+        write_whole(&target, &text)
             .map_err(|error| format!("cannot write {}: {error}", self.path.display()))?;
         records.iter_mut().for_each(|record| self.mark(record));
         Ok(blessed)
@@ -133,5 +146,29 @@ impl KnownFindings {
         for symptom in finding.symptoms() {
             self.findings[index].add(symptom);
         }
+    }
+}
+
+fn by_place(findings: &[KnownFinding]) -> BTreeMap<String, Vec<usize>> {
+    let mut by_place: BTreeMap<String, Vec<usize>> = BTreeMap::new();
+    for (index, finding) in findings.iter().enumerate() {
+        for symptom in &finding.symptoms {
+            let indices = by_place.entry(symptom.place.clone()).or_default();
+            if indices.last() != Some(&index) {
+                indices.push(index);
+            }
+        }
+    }
+    by_place
+}
+
+#[cfg(all(test, unix))]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_file_without_end_is_refused() {
+        let read = KnownFindings::read(Path::new("/dev/zero"), String::new(), true);
+        assert!(read.is_err_and(|why| why.starts_with("/dev/zero: it is larger than 4 MiB")));
     }
 }
