@@ -85,7 +85,7 @@ def finding():
     options = ["--case", "buggy", "--step", "POST /charges", "--faults", "process-crash"]
     job = template_job("finding", *options)
     broken = "grep '\"status\":\"broken\"' out/sweep/records.jsonl | grep -o 'aftermath replay [^\"]*'"
-    job.shell("pack", f"$({broken} | head -n 1) --archive found.tar.gz")
+    job.shell("pack", f"$({broken} | head -n 1) --archive found.tar.gz --share .")
     job.shell("replay", "aftermath replay found.tar.gz --trust").in_guest()
     assert any(record["counts"]["duplicates"] == 1 for record in job.records("sweep", 1))
     job.printed("pack", 0)

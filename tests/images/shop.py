@@ -37,7 +37,7 @@ def check(folder, options):
     lines = [(call["lines"][0]["file"], call["lines"][0]["code"]) for call in calls]
     assert lines == [("shop/tasks.py", "stripe.Charge.create("), ("shop/tasks.py", "order.save()")], lines
     # The customer's password is in the image, so the login needs the real one.
-    packing = ["--archive", "twice.tar.gz", "--keep-secrets"]
+    packing = ["--archive", "twice.tar.gz", "--share", ".", "--keep-secrets"]
     assert aftermath(folder, *broken[0]["replay"].split()[1:], *packing) == 0
     assert aftermath(folder, "replay", "twice.tar.gz", "--trust") == 1
     assert sweep(folder, "yes", *options) == (0, [])

@@ -16,6 +16,7 @@
 //! | `third_parties` | stand-ins with real names, over TLS and for mail |
 //! | `polls` | outputs that change by a timer or with the date |
 //! | `packed` | outputs in gzip files, whole and torn |
+//! | `sizes` | files that are too large to be compared |
 //! | `unwatched` | outputs that miss data, and discovered ones |
 //! | `ledger` | bugs that show only in a discovered output or in a reply |
 //! | `redirects` | requests that are redirected, with and without doing their work |
@@ -30,10 +31,12 @@
 //! | `resuming` | sweeps that are cut short, and go on unless the program has changed |
 //! | `skipping` | runs that skip the start of the programs |
 //! | `known_findings` | the baseline of a sweep |
+//! | `archives` | what the archive of a finding leaves out |
 //! | `source_lines` | the lines of code in a finding, for each runtime |
 //! | `saved_runs` | real runs that are saved, and judged again without processes |
 //! | `orders` | the four designs of `scenarios/applications/orders` |
 
+mod archives;
 mod consumer;
 mod flows;
 mod images;
@@ -62,6 +65,7 @@ mod resuming;
 #[cfg(feature = "saved-runs")]
 mod saved_runs;
 mod schedulers;
+mod sizes;
 mod skipping;
 mod source_lines;
 mod template;

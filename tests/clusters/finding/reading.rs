@@ -96,3 +96,31 @@ fn options_that_do_not_apply_are_refused() {
     let ran = aftermath(&[&flights[..], &["--archive", &archive]].concat());
     ran.exits(2).complains("--archive is for clusters");
 }
+
+#[test]
+fn an_archive_that_claims_too_much_is_refused_before_it_is_read() {
+    let scratch = Scratch::new("finding-large");
+    for (name, size, error) in [
+        ("finding/files/a", 3 << 30, "more than 2 GiB"),
+        ("finding/disks/a", 65 << 30, "more than 64 GiB"),
+    ] {
+        let mut header = Header::new_gnu();
+        header.set_path(name).unwrap();
+        header.set_size(size);
+        header.set_cksum();
+        replay(&scratch, &scratch.write("finding.tar", header.as_bytes()))
+            .exits(2)
+            .complains(error);
+    }
+    let long_name = with_entry("name", EntryType::GNULongName, &vec![b'a'; 17 << 20]);
+    let ran = replay(&scratch, &scratch.write("finding.tar", long_name)).exits(2);
+    ran.complains("a header has more than 16 MiB");
+}
+
+#[test]
+fn a_share_that_names_nothing_is_an_error() {
+    for (share, error) in [("no-such-file", "name a file"), ("$NO_SUCH_NAME", "no such variable")] {
+        let ran = aftermath(&["replay", "a.toml", "--archive", "a.tgz", "--share", share]);
+        ran.exits(2).complains(error);
+    }
+}

@@ -27,7 +27,7 @@ fn sender() -> Scratch {
 
 fn archive(scratch: &Scratch, case: &str, seed: u64, options: &[&str]) -> Ran {
     let seed = seed.to_string();
-    let run = ["replay", "cluster.toml", "--case", case, "--seed", &seed];
+    let run = ["replay", "cluster.toml", "--case", case, "--seed", &seed, "--share", "."];
     as_user(scratch, "alice", &[&run[..], options, &["--archive", "../finding.tar.gz"]].concat())
 }
 

@@ -5,7 +5,7 @@ use super::exit::Exit;
 use super::folder::Folder;
 use super::output::{Output, UsageError, complain, harmless, wrong};
 use super::selection::load;
-use crate::finding::{PackError, Packed, Packing, pack};
+use crate::finding::{Omission, PackError, Packed, Packing, Sharing, pack};
 use aftermath_core::Registry;
 use aftermath_record::words::plural;
 use aftermath_runner::judge::record::{RunId, quote};
@@ -53,7 +53,8 @@ pub fn write(
     let case = &of_seed(scenario, check(case, archive)?, id.seed, &ReferenceCache::default());
     let _folder = Folder::of_file(archive)?;
     let keeps_secrets = options.keep_secrets;
-    match pack(&Packing { scenario, case, id, archive, keeps_secrets, aftermath_version }) {
+    let sharing = Sharing { shares: &options.shares, keeps_secrets };
+    match pack(&Packing { scenario, case, id, archive, sharing, aftermath_version }) {
         Ok(packed) => {
             let mut output = Output::in_format(format);
             output.tell(&harmless(&summary(&packed, archive, keeps_secrets)));
@@ -85,10 +86,12 @@ fn summary(packed: &Packed, archive: &Path, keeps_secrets: bool) -> String {
     let Packed { manifest, record, .. } = packed;
     let kilobytes = archive.metadata().map_or(0, |file| file.len().div_ceil(1_000));
     let mut text = format!("written: {} ({kilobytes} kB)\n", archive.display());
-    text += &format!("  {}\n", record.reasons.first().map_or("", String::as_str));
+    text.extend(record.reasons.first().map(|reason| format!("  {reason}\n")));
+    let is_needed = manifest.left_out.is_needed;
+    let source = if is_needed { "the archive and your files" } else { "the archive's own files" };
     let trace = if record.trace_hash == packed.original_hash { "the same" } else { "another" };
     text += &format!(
-        "  {} from the archive's own files, with {trace} trace hash {}.\n",
+        "  {} from {source}, with {trace} trace hash {}.\n",
         packed.repetition, record.trace_hash
     );
 
@@ -96,8 +99,13 @@ fn summary(packed: &Packed, archive: &Path, keeps_secrets: bool) -> String {
         text += "  The hash covers all packets, so a replaced secret changes it.\n";
     }
 
-    text += "\nBesides the scenario, the logs, the history and the disks of the nodes, it holds:\n";
+    text += if is_needed {
+        "\nBesides the scenario, it holds:\n"
+    } else {
+        "\nBesides the scenario, the logs, the history and the disks of the nodes, it holds:\n"
+    };
     let variables = manifest.surroundings.variables.iter();
+    let variables = variables.filter(|(name, _)| !manifest.left_out.variables.contains(name));
     let variables: Vec<String> = variables.map(|(name, value)| format!("{name}={value}")).collect();
     text += &section("the files", &names(&packed.files));
     text += &section("only the name and size of", &names(&packed.placeholders));
@@ -113,8 +121,8 @@ fn summary(packed: &Packed, archive: &Path, keeps_secrets: bool) -> String {
         let mut folders = manifest.tools.iter().flat_map(|tools| [&tools.path, &tools.real_path]);
         folders.any(|folder| file.starts_with(folder))
     };
-    let others: Vec<&PathBuf> =
-        manifest.other_files.iter().filter(|file| !is_installed(file)).collect();
+    let others = manifest.other_files.iter().filter(|file| !packed.omissions.contains_key(*file));
+    let others: Vec<&PathBuf> = others.filter(|file| !is_installed(file)).collect();
     let named = others.iter().take(OTHER_FILES_MAX).map(|file| manifest.shown(file));
     let mut left_out: Vec<String> = tools.chain(named).collect();
     if others.len() > OTHER_FILES_MAX {
@@ -122,6 +130,7 @@ fn summary(packed: &Packed, archive: &Path, keeps_secrets: bool) -> String {
     }
     text += &section("but not these, which the receiver needs too", &left_out);
 
+    text += &omissions(packed, archive);
     text.push('\n');
     if keeps_secrets {
         text += "Its secrets were NOT replaced.\n";
@@ -130,16 +139,49 @@ fn summary(packed: &Packed, archive: &Path, keeps_secrets: bool) -> String {
     } else {
         text += &format!("Secrets were replaced by `x` in {}.\n", manifest.masked.join(", "));
     }
-    for place in packed.unreplaced.iter().filter(|_| !keeps_secrets) {
+    for place in &packed.unreplaced {
         text += &format!("warning: {place} has a short or common secret, which was NOT replaced\n");
     }
-    for file in &packed.private_keys {
-        text += &format!("warning: {} has a private key, which was NOT replaced\n", file.display());
+    text + &format!(
+        "A shared file may have a secret that was not recognised. To look through them:\n  tar -xf {}\n",
+        quote(&archive.to_string_lossy())
+    )
+}
+
+/// What the archive leaves out, and what the sender and the receiver can do about it.
+fn omissions(Packed { manifest, omissions, .. }: &Packed, archive: &Path) -> String {
+    if manifest.left_out.is_empty() {
+        return String::new();
+    }
+    // The sender can give these paths to --share as they stand.
+    let current = std::env::current_dir().unwrap_or_default();
+    let files = |why: Omission| {
+        let files = omissions.iter().filter(|(_, own)| **own == why).map(|(file, _)| file);
+        Vec::from_iter(
+            files.map(|it| it.strip_prefix(&current).unwrap_or(it).display().to_string()),
+        )
+    };
+    let variables = Vec::from_iter(manifest.left_out.variables.iter().map(|it| format!("${it}")));
+    let mut text = "\nIt leaves out:\n".to_string();
+    text += &section(
+        "files that Git lacks or has in another version (--share PATH copies one)",
+        &files(Omission::NotShared),
+    );
+    text += &section(
+        "private keys (--share PATH with --keep-secrets copies one)",
+        &files(Omission::PrivateKey),
+    );
+    text += &section("files that are too large", &files(Omission::TooLarge));
+    text += &section("variables (--share '$NAME' copies one)", &variables);
+    if !manifest.left_out.is_needed {
+        return text
+            + "The violation repeats without them. A replay takes a file with --use NAME=PATH.\n";
     }
     text + &format!(
-        "The search for secrets cannot be complete, so look through the archive before you send \
-         it:\n  tar -xf {}\n",
-        quote(&archive.to_string_lossy())
+        "The run needs some of them, so the archive has NO logs, history or disks, which\n\
+         could show their contents. Share what you can. The receiver must set the\n\
+         variables, and name a folder that has the files:\n  aftermath replay {} --use .=FOLDER\n",
+        quote(&archive.file_name().unwrap_or_default().to_string_lossy())
     )
 }
 

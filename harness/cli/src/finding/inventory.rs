@@ -3,16 +3,17 @@
 //!
 //! | File | In the archive |
 //! |---|---|
-//! | below `$HERE`, and read | its contents |
+//! | below `$HERE`, and read | its contents, or an empty file if it is left out or very large |
+//! | a module that Python has cached | its contents if it was made from a packed source, or nothing |
 //! | below `$HERE`, and only looked at | its name and size, because `ls -l` must not publish a folder |
 //! | an executable, a library or a jar | its checksum, and its contents only if the first row applies |
-//! | in an installation, very large, or outside `$HERE` | its path, unless it belongs to the system |
+//! | in an installation, or outside `$HERE` | its path, unless it belongs to the system |
 
 #![allow(clippy::disallowed_types, reason = "these dates are those of files, and reach no record")]
 
 use super::machine::{packages, sha256};
-use super::manifest::{Tools, UsedFile};
-use aftermath_core::finding::{Access, FileUse};
+use super::manifest::{FILES_FOLDER, Tools, UsedFile, outside_file};
+use aftermath_core::finding::{Access, FileUse, Surroundings};
 use aftermath_scenario::Secrets;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, File};
@@ -23,20 +24,32 @@ use std::time::{Duration, UNIX_EPOCH};
 /// The folders that installers fill. A virtual environment of Python can have any name.
 const INSTALLATIONS: [&str; 2] = [".tools", "node_modules"];
 
+/// The folders of Python's packages. Only outside `$HERE` do they count as installed by themselves.
+const PACKAGE_FOLDERS: [&str; 2] = ["dist-packages", "site-packages"];
+
+/// The folders that are installed beside the `bin` of a program, as in a JDK or an environment of conda.
+const BESIDE_BIN: [&str; 7] = ["bin", "conf", "lib", "lib64", "libexec", "share", "ssl"];
+
 /// Every machine has its own version of the files in these folders.
 const SYSTEM_FOLDERS: [&str; 6] = ["/bin", "/etc", "/lib", "/lib64", "/sbin", "/usr"];
 
-/// A larger file is treated as installed.
+/// A larger file is left out.
 const PACKED_BYTES_MAX: u64 = 64 << 20;
 
 #[derive(Default)]
 pub struct Inventory {
     here: PathBuf,
-    /// The files whose contents are packed, relative to `$HERE`, as are the next two.
+    /// The files whose contents are packed, relative to `$HERE`, as are the next four.
     pub read: BTreeSet<PathBuf>,
     /// The files that are packed as zeros.
     pub looked_at: BTreeSet<PathBuf>,
+    /// The files that were read, and are too large to be packed.
+    pub large: BTreeSet<PathBuf>,
+    /// The modules that Python has cached.
+    cached: BTreeSet<PathBuf>,
     folders: BTreeSet<PathBuf>,
+    /// The absolute paths of the files that are packed as empty ones.
+    left_out: BTreeSet<PathBuf>,
     /// The installations below `$HERE` that the run has used.
     installations: BTreeSet<PathBuf>,
     /// The executables, libraries and jars, each with whether it was executed.
@@ -79,16 +92,70 @@ impl Inventory {
             Some(own)
                 if installation.is_none() && about.is_file() && about.len() <= PACKED_BYTES_MAX =>
             {
-                let files = if is_read { &mut self.read } else { &mut self.looked_at };
-                files.insert(own);
+                match (is_read, python_source(&own)) {
+                    (true, Some(_)) => self.cached.insert(own),
+                    (true, None) => self.read.insert(own),
+                    (false, _) => self.looked_at.insert(own),
+                };
+            }
+            Some(own) if installation.is_none() && is_read => {
+                self.large.insert(own);
             }
             _ => {
-                let is_of_system = SYSTEM_FOLDERS.iter().any(|folder| path.starts_with(folder));
+                // Images of containers keep a project in /usr/src.
+                let is_of_system = SYSTEM_FOLDERS.iter().any(|folder| path.starts_with(folder))
+                    && !path.starts_with("/usr/src")
+                    && is_public(&path);
                 if is_read && !is_program && !is_of_system {
                     self.other_files.insert(path);
                 }
                 // Each search for a program looks into .tools, which says nothing about its use.
                 self.installations.extend(installation.filter(|_| about.is_file()));
+            }
+        }
+    }
+
+    /// The files outside `$HERE` that the run has read, and that no installer has put there. An archive
+    /// never copies them, but a program can copy them to its log or its disk.
+    pub fn private_elsewhere(&self, surroundings: &Surroundings) -> Vec<PathBuf> {
+        let home = Path::new(surroundings.variables.get("HOME").map_or("/", String::as_str));
+        let mut installed = BTreeSet::new();
+        for program in
+            self.programs.keys().flat_map(|it| [Some(it.clone()), it.canonicalize().ok()])
+        {
+            let bin = program.as_deref().and_then(Path::parent).filter(|it| it.ends_with("bin"));
+            let prefix = bin.and_then(Path::parent);
+            let prefix = prefix.filter(|it| !self.here.starts_with(it) && !home.starts_with(it));
+            installed
+                .extend(prefix.into_iter().flat_map(|it| BESIDE_BIN.map(|name| it.join(name))));
+        }
+        // Programs keep their users' data there.
+        installed.remove(&home.join(".local/share"));
+        installed.extend(self.installations.iter().filter_map(|it| it.canonicalize().ok()));
+        let is_installed = |file: &Path| {
+            let is_of_installer = |folder: &Path| {
+                installed.contains(folder)
+                    || is_installation(folder)
+                    || PACKAGE_FOLDERS.iter().any(|name| folder.ends_with(name))
+            };
+            file.ancestors().take_while(|it| !self.here.starts_with(it)).any(is_of_installer)
+        };
+        // Python does not use a cached module whose source has become empty.
+        let outside = self.other_files.iter().filter(|file| !file.starts_with(&self.here));
+        outside
+            .filter(|file| python_source(file).is_none() && !is_installed(file))
+            .cloned()
+            .collect()
+    }
+
+    /// Packs the files at these absolute paths as empty ones.
+    pub fn leave_out<'a>(&mut self, files: impl Iterator<Item = &'a PathBuf>) {
+        self.left_out.extend(files.cloned());
+        self.read.retain(|own| !self.left_out.contains(&self.here.join(own)));
+        for own in std::mem::take(&mut self.cached) {
+            let source = python_source(&own).filter(|source| self.read.contains(source));
+            if source.is_some_and(|it| is_made_from(&self.here.join(&own), &self.here.join(it))) {
+                self.read.insert(own);
             }
         }
     }
@@ -101,10 +168,12 @@ impl Inventory {
     }
 
     /// The programs with their checksums. A file with several names is listed under the one by
-    /// which it was started, such as /usr/bin/python3, which other machines have too.
-    pub fn programs(&self, staged: &Path) -> io::Result<Vec<UsedFile>> {
+    /// which it was started, such as /usr/bin/python3, which other machines have too. One that is left
+    /// out is listed only if the receiver `must_supply` it.
+    pub fn programs(&self, staged: &Path, must_supply: bool) -> io::Result<Vec<UsedFile>> {
         let mut programs: Vec<(&PathBuf, bool)> =
             self.programs.iter().map(|(path, is_executed)| (path, *is_executed)).collect();
+        programs.retain(|(path, _)| must_supply || !self.left_out.contains(*path));
         programs.sort_by_key(|(_, is_executed)| !is_executed);
         let mut seen = BTreeSet::new();
         programs.retain(|(path, _)| seen.insert(path.canonicalize().ok()));
@@ -121,18 +190,25 @@ impl Inventory {
         Ok(files)
     }
 
-    /// The packed files that are searched for secrets, each with its path relative to `$HERE`.
+    /// The files that are searched for secrets, relative to `$HERE`.
     /// Executables are not, because their messages look like settings and must not be replaced.
-    pub fn searched(&self) -> impl Iterator<Item = (&PathBuf, io::Result<Vec<u8>>)> {
-        let files = self.read.iter().filter(|own| !is_binary_code(&self.here.join(own)));
-        files.map(|own| (own, fs::read(self.here.join(own))))
+    pub fn searched(&self) -> impl Iterator<Item = &PathBuf> {
+        self.read.iter().filter(|own| !is_binary_code(&self.here.join(own)))
     }
 
-    /// Copies the files of the scenario into a folder. Returns those in which secrets were replaced.
-    pub fn copy_to(&self, folder: &Path, secrets: Option<&Secrets>) -> io::Result<Vec<PathBuf>> {
+    /// Copies the files of the scenario into the folder of an archive. Returns those in which
+    /// secrets were replaced.
+    pub fn copy_to(&self, top: &Path, secrets: Option<&Secrets>) -> io::Result<Vec<PathBuf>> {
+        let folder = &top.join(FILES_FOLDER);
         fs::create_dir_all(folder)?;
         for own in &self.folders {
             fs::create_dir_all(folder.join(own))?;
+        }
+        for file in &self.left_out {
+            let own = file.strip_prefix(&self.here);
+            let target = own.map_or_else(|_| outside_file(top, file), |own| folder.join(own));
+            target.parent().map_or(Ok(()), fs::create_dir_all)?;
+            File::create(target)?.set_modified(UNIX_EPOCH + stored_date(&file.metadata()?)?)?;
         }
         let mut masked = Vec::new();
         for own in self.read.union(&self.looked_at) {
@@ -180,18 +256,41 @@ fn existing(path: &Path, here: &Path) -> Option<PathBuf> {
 /// `a/b.py` for `a/__pycache__/b.cpython-311.pyc`.
 fn python_source(cached: &Path) -> Option<PathBuf> {
     let cache = cached.parent().filter(|folder| folder.ends_with("__pycache__"))?;
+    cached.extension().filter(|ending| *ending == "pyc")?;
     let (module, _) = cached.file_name()?.to_str()?.split_once('.')?;
     Some(cache.with_file_name(format!("{module}.py")))
+}
+
+/// Whether the header of a cached module has the date and the size of its source. An older module may
+/// have a secret that the source no longer has.
+fn is_made_from(cached: &Path, source: &Path) -> bool {
+    let mut header = [0; 16];
+    let Ok(about) = source.metadata() else { return false };
+    let date = stored_date(&about).unwrap_or_default().as_secs() as u32;
+    File::open(cached).and_then(|mut file| file.read_exact(&mut header)).is_ok()
+        && header[4..] == [0, date, about.len() as u32].map(u32::to_le_bytes).concat()
 }
 
 /// The outermost installation below `here` that has this path.
 fn installation_of(path: &Path, here: &Path) -> Option<PathBuf> {
     let below_here = path.ancestors().take_while(|folder| *folder != here);
-    let installations = below_here.filter(|folder| {
-        INSTALLATIONS.iter().any(|name| folder.ends_with(name))
-            || folder.join("pyvenv.cfg").is_file()
-    });
-    installations.last().map(Path::to_path_buf)
+    below_here.filter(|folder| is_installation(folder)).last().map(Path::to_path_buf)
+}
+
+fn is_installation(folder: &Path) -> bool {
+    INSTALLATIONS.iter().any(|name| folder.ends_with(name)) || folder.join("pyvenv.cfg").is_file()
+}
+
+/// Whether all users of the machine may read a file.
+#[cfg(unix)]
+fn is_public(file: &Path) -> bool {
+    use std::os::unix::fs::PermissionsExt;
+    file.metadata().is_ok_and(|about| about.permissions().mode() & 0o004 != 0)
+}
+
+#[cfg(not(unix))]
+fn is_public(_: &Path) -> bool {
+    true
 }
 
 fn is_binary_code(path: &Path) -> bool {

@@ -1,14 +1,18 @@
 //! The sender's steps, from a broken run to its archive.
 
+use super::bare_record::bare_record;
 use super::inventory::Inventory;
 use super::machine::Machine;
 use super::manifest::{
     DISKS_FOLDER, FILES_FOLDER, FORMAT_VERSION, MANIFEST_FILE, Manifest, RECORD_FILE, SCENARIO_FILE,
 };
 use super::readme::readme;
-use super::setup::{Setup, with_archiving};
+use super::redaction::{Omission, Redaction, Sharing};
+use super::setup::{Replacement, Setup, with_archiving};
+use super::supplies::Supplies;
 use super::tarball;
 use super::timeline::timeline;
+use super::work_folder::WorkFolder;
 use aftermath_core::check::write_json_lines;
 use aftermath_core::computing::{CHARGES_FILE, EarlierCharges, Usage};
 use aftermath_core::finding::{
@@ -26,12 +30,10 @@ use aftermath_runner::subject::Subject;
 use aftermath_runner::subject::recorded::RecordedSubject;
 use aftermath_scenario::config::{Scenario, ServiceCase};
 use aftermath_scenario::{ArchivedScenario, Heading, Secrets, load_file, write_archived};
+use std::collections::BTreeMap;
 use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
-
-/// The end of the first line of a private key in the PEM format.
-const PRIVATE_KEY: &str = "PRIVATE KEY-----";
 
 /// A run of a deterministic cluster whose faults are written, and how to pack it.
 pub struct Packing<'a> {
@@ -39,7 +41,7 @@ pub struct Packing<'a> {
     pub case: &'a ServiceCase,
     pub id: RunId,
     pub archive: &'a Path,
-    pub keeps_secrets: bool,
+    pub sharing: Sharing<'a>,
     pub aftermath_version: &'a str,
 }
 
@@ -54,8 +56,8 @@ pub struct Packed {
     pub original_hash: String,
     /// The files whose contents are in the archive, relative to `$HERE`.
     pub files: Vec<PathBuf>,
-    /// The files and settings that have a private key, for which there is no stand-in.
-    pub private_keys: Vec<PathBuf>,
+    /// The files that are left out, by their absolute paths.
+    pub omissions: BTreeMap<PathBuf, Omission>,
     /// The places of the secrets that are too short or too common to be replaced.
     pub unreplaced: Vec<String>,
     /// The files of which it has only the name and the size.
@@ -85,14 +87,6 @@ struct MadeRun {
     timeline: String,
 }
 
-/// What the search for secrets has found.
-#[derive(Default)]
-struct Found {
-    secrets: Secrets,
-    unreplaced: Vec<String>,
-    private_keys: Vec<PathBuf>,
-}
-
 /// Makes the run, makes it again from the files of the archive, and writes the archive.
 pub fn pack(packing: &Packing) -> Result<Packed, PackError> {
     let work = WorkFolder::new()?;
@@ -104,52 +98,51 @@ pub fn pack(packing: &Packing) -> Result<Packed, PackError> {
     let violation = violation.ok_or(PackError::NotBroken(words::status(original.status)))?;
 
     let (mut surroundings, mut uses) = read_footprint(&footprint)?;
-    let plain = write_scenario(packing, &original, None);
+    let plain = write_scenario(packing, "", None);
     for file in &plain.files {
         uses.push(FileUse { path: surroundings.here.join(file), access: Access::Read });
     }
-    let inventory = Inventory::of(&surroundings.here, &uses);
-    let found = find_secrets(packing, &plain, &surroundings, &inventory)?;
-    let secrets = (!packing.keeps_secrets).then_some(&found.secrets);
-    let ArchivedScenario { text, mut masked, .. } = write_scenario(packing, &original, secrets);
-    masked
-        .extend(secrets.into_iter().flat_map(|secrets| mask_variables(secrets, &mut surroundings)));
+    let mut inventory = Inventory::of(&surroundings.here, &uses);
+    let known = Secrets::of_case(&packing.case.config).unwrap_or_default();
+    let redaction = Redaction::of(packing.sharing, known, &plain, &surroundings, &inventory)?;
+    inventory.leave_out(redaction.files.keys());
+    let secrets = redaction.secrets.as_ref();
 
-    // A run may write into `$HERE`, so the trial gets a copy of its own.
     let top = work.make("archive")?;
-    let trial = work.make("trial")?;
-    inventory.copy_to(&trial.join(FILES_FOLDER), secrets)?;
-    let masked_files = inventory.copy_to(&top.join(FILES_FOLDER), secrets)?;
+    let ArchivedScenario { text, mut masked, .. } = write_scenario(packing, "", secrets);
+    fs::write(top.join(SCENARIO_FILE), text)?;
+    masked.extend(redaction.mask_variables(&mut surroundings));
+    let masked_files = inventory.copy_to(&top, secrets)?;
     masked.extend(masked_files.iter().map(|file| format!("$HERE/{}", file.display())));
-    for folder in [&top, &trial] {
-        fs::write(folder.join(SCENARIO_FILE), &text)?;
-    }
-    let manifest = Manifest {
+    let mut manifest = Manifest {
         format_version: FORMAT_VERSION,
         machine: Machine::this(packing.aftermath_version),
         surroundings,
         tools: inventory.tools()?,
-        programs: inventory.programs(&top.join(FILES_FOLDER))?,
+        programs: inventory.programs(&top.join(FILES_FOLDER), false)?,
         other_files: inventory.other_files.iter().cloned().collect(),
         images: packing.case.config.service.hosts.images(),
         masked,
+        left_out: redaction.left_out(),
         outcomes_in_turn: true,
     };
 
-    let disks = top.join(DISKS_FOLDER);
-    fs::create_dir(&disks)?;
-    let run_trial = |disks| {
-        let made = run_trial(packing, &manifest, (&trial, disks), &recorded.usage, &violation);
-        made.map_err(PackError::NotRepeated)
+    let trial = Trial { packing, top: &top, usage: &recorded.usage, violation: &violation };
+    let mut repeated = match trial.with_evidence(&manifest) {
+        Err(PackError::NotRepeated(why)) if !manifest.left_out.is_empty() => {
+            tracing::debug!(target: "aftermath", "the run needs what is left out: {why}");
+            manifest.left_out.is_needed = true;
+            manifest.programs = inventory.programs(&top.join(FILES_FOLDER), true)?;
+            trial.without_evidence(&manifest)?
+        }
+        repeated => repeated?,
     };
-    let mut repeated = run_trial(Some(disks))?;
-    // Copying disks makes an application's outputs be polled once more. The receiver copies none.
-    if packing.case.config.application().is_some() {
-        repeated = run_trial(None)?;
-    }
     let shown = Signature::of(&repeated.record).expect("the trial is broken");
     let name = quote(&packing.archive.file_name().unwrap_or_default().to_string_lossy());
     repeated.record.replay = format!("aftermath replay {name}");
+    // The reason of the first run may quote a file that is left out.
+    let about = repeated.record.reasons.first().map_or("", String::as_str);
+    fs::write(top.join(SCENARIO_FILE), write_scenario(packing, about, secrets).text)?;
     let files = [
         ("README.md", readme(&name, &manifest, &repeated.record)),
         (RECORD_FILE, jsonl(std::slice::from_ref(&repeated.record))),
@@ -157,7 +150,7 @@ pub fn pack(packing: &Packing) -> Result<Packed, PackError> {
         ("timeline.log", repeated.timeline),
     ];
     for (name, text) in files {
-        // A program may have read a known secret from a file outside the archive.
+        // A program may have read a known secret from an image or an installation.
         let mut bytes = text.into_bytes();
         if let Some(secrets) = secrets {
             secrets.replace_in_file(&mut bytes);
@@ -177,8 +170,8 @@ pub fn pack(packing: &Packing) -> Result<Packed, PackError> {
         repetition: violation.describe_repetition(&shown),
         original_hash: original.trace_hash,
         files: inventory.read.iter().cloned().collect(),
-        private_keys: found.private_keys,
-        unreplaced: found.unreplaced,
+        omissions: redaction.files,
+        unreplaced: redaction.unreplaced,
         placeholders: inventory.looked_at.iter().cloned().collect(),
     })
 }
@@ -202,27 +195,62 @@ fn run(
     Ok(MadeRun { record: run.record, recorded, timeline })
 }
 
-/// Runs the scenario in `folder` as the receiver will, and copies the disks of its nodes if they
-/// have a folder.
-fn run_trial(
-    packing: &Packing,
-    manifest: &Manifest,
-    (folder, disks): (&Path, Option<PathBuf>),
-    original: &Usage,
-    violation: &Signature,
-) -> Result<MadeRun, String> {
-    let scenario = load_file(&folder.join(SCENARIO_FILE), &packing.scenario.registry);
-    let mut scenario = scenario.map_err(|errors| errors.to_string())?;
-    scenario.services[0].config.charges = EarlierCharges::of_run(original).into();
-    let origin = Setup::new(manifest, folder, &[])?.origin();
-    let archiving = Archiving { disks, origin: Some(origin), ..Archiving::default() };
-    let id = RunId { seed: packing.id.seed, stratum: None };
-    let trial = run(&scenario, &scenario.services[0], id, archiving)?;
-    if Signature::of(&trial.record).is_some_and(|shown| violation.is_shown_by(&shown)) {
-        return Ok(trial);
+/// The sender's run of the archive that is being written in the folder `top`.
+struct Trial<'a> {
+    packing: &'a Packing<'a>,
+    top: &'a Path,
+    /// The CPU times and the violation of the run that was asked for.
+    usage: &'a Usage,
+    violation: &'a Signature,
+}
+
+impl Trial<'_> {
+    /// A run that sees nothing that is left out, so that its logs and disks can be sent.
+    fn with_evidence(&self, manifest: &Manifest) -> Result<MadeRun, PackError> {
+        let disks = self.top.join(DISKS_FOLDER);
+        fs::create_dir(&disks)?;
+        let made = self.run(manifest, &Supplies::default(), Some(disks))?;
+        // Copying disks makes an application's outputs be polled once more. The receiver copies none.
+        if self.packing.case.config.application().is_some() {
+            return self.run(manifest, &Supplies::default(), None);
+        }
+        Ok(made)
     }
-    let reasons: String = trial.record.reasons.iter().map(|why| format!("; {why}")).collect();
-    Err(format!("that run is {}{reasons}", words::status(trial.record.status)))
+
+    /// A run that is supplied with all that is left out. Only its violation and its hash can be sent.
+    fn without_evidence(&self, manifest: &Manifest) -> Result<MadeRun, PackError> {
+        fs::remove_dir_all(self.top.join(DISKS_FOLDER))?;
+        let all = Replacement { name: ".".into(), local: manifest.surroundings.here.clone() };
+        let supplies = Supplies::find(manifest, &[all]).map_err(PackError::CannotRun)?;
+        let MadeRun { record, mut recorded, .. } = self.run(manifest, &supplies, None)?;
+        recorded.history.clear();
+        Ok(MadeRun { record: bare_record(&record), recorded, timeline: String::new() })
+    }
+
+    /// Runs a copy of the archive as the receiver will. The disks of its nodes are copied to `disks`.
+    fn run(
+        &self,
+        manifest: &Manifest,
+        supplies: &Supplies,
+        disks: Option<PathBuf>,
+    ) -> Result<MadeRun, PackError> {
+        let copy = supplies.copy_of(self.top)?;
+        let scenario = load_file(&copy.path().join(SCENARIO_FILE), &self.packing.scenario.registry);
+        let mut scenario = scenario.map_err(|errors| PackError::NotRepeated(errors.to_string()))?;
+        scenario.services[0].config.charges = EarlierCharges::of_run(self.usage).into();
+        let setup = Setup::new(manifest, copy.path(), &[]).map_err(PackError::NotRepeated)?;
+        let origin = Some(setup.origin(supplies.variables()));
+        let archiving = Archiving { disks, origin, ..Archiving::default() };
+        let id = RunId { seed: self.packing.id.seed, stratum: None };
+        let made = run(&scenario, &scenario.services[0], id, archiving);
+        let made = made.map_err(PackError::NotRepeated)?;
+        if Signature::of(&made.record).is_some_and(|shown| self.violation.is_shown_by(&shown)) {
+            return Ok(made);
+        }
+        let reasons: String = made.record.reasons.iter().map(|why| format!("; {why}")).collect();
+        let status = words::status(made.record.status);
+        Err(PackError::NotRepeated(format!("that run is {status}{reasons}")))
+    }
 }
 
 fn read_footprint(folder: &Path) -> io::Result<(Surroundings, Vec<FileUse>)> {
@@ -232,62 +260,17 @@ fn read_footprint(folder: &Path) -> io::Result<(Surroundings, Vec<FileUse>)> {
     Ok((surroundings, uses))
 }
 
-fn write_scenario(packing: &Packing, run: &Record, secrets: Option<&Secrets>) -> ArchivedScenario {
+fn write_scenario(packing: &Packing, about: &str, secrets: Option<&Secrets>) -> ArchivedScenario {
     let RunId { seed, stratum } = packing.id;
     let mut config = packing.case.config.clone();
     config.faults = settled_service(&config, Seed(seed), stratum.unwrap_or(0));
     let heading = Heading {
-        about: run.reasons.first().map_or("", String::as_str),
+        about,
         seeds: seed..seed.saturating_add(1),
         expect: &packing.case.expect,
         directory: Path::new(FILES_FOLDER),
     };
     write_archived(&packing.scenario.name, &heading, &config, secrets)
-}
-
-fn find_secrets(
-    packing: &Packing,
-    scenario: &ArchivedScenario,
-    surroundings: &Surroundings,
-    inventory: &Inventory,
-) -> io::Result<Found> {
-    let secrets = Secrets::of_case(&packing.case.config).unwrap_or_default();
-    let mut found = Found { secrets, ..Found::default() };
-    for (name, value) in &surroundings.variables {
-        found.secrets.add_variable(name, value);
-    }
-    let strings = scenario.strings.iter().map(|(path, text)| (path, text));
-    for (path, text) in strings.chain(&surroundings.variables) {
-        for name in found.secrets.add_script(text) {
-            found.unreplaced.push(format!("`{name}` in {path}"));
-        }
-        if text.contains(PRIVATE_KEY) {
-            found.private_keys.push(path.into());
-        }
-    }
-    for (file, bytes) in inventory.searched() {
-        let bytes = bytes?;
-        for name in found.secrets.add_file(file, &bytes) {
-            found.unreplaced.push(format!("`{name}` in $HERE/{}", file.display()));
-        }
-        if String::from_utf8_lossy(&bytes).contains(PRIVATE_KEY) {
-            found.private_keys.push(file.clone());
-        }
-    }
-    Ok(found)
-}
-
-/// Puts stand-ins into the inherited variables, and returns the names of those that have changed.
-fn mask_variables(secrets: &Secrets, surroundings: &mut Surroundings) -> Vec<String> {
-    let mut masked = Vec::new();
-    for (name, value) in &mut surroundings.variables {
-        let replaced = secrets.replace_in_variable(name, value);
-        if replaced != *value {
-            *value = replaced;
-            masked.push(format!("${name}"));
-        }
-    }
-    masked
 }
 
 /// Writes under another name first, so that no half of an archive is ever sent.
@@ -299,35 +282,4 @@ fn write_whole_archive(folder: &Path, archive: &Path) -> io::Result<()> {
         let _ = fs::remove_file(&draft);
     }
     written
-}
-
-/// A temporary folder that only this user can read. It is removed when it is dropped.
-struct WorkFolder(PathBuf);
-
-impl WorkFolder {
-    fn new() -> io::Result<WorkFolder> {
-        let mut builder = fs::DirBuilder::new();
-        #[cfg(unix)]
-        std::os::unix::fs::DirBuilderExt::mode(&mut builder, 0o700);
-        let parent = std::env::temp_dir().canonicalize()?;
-        for number in 0.. {
-            let folder = parent.join(format!("aftermath-finding-{}-{number}", std::process::id()));
-            match builder.create(&folder) {
-                Err(error) if error.kind() == io::ErrorKind::AlreadyExists => {}
-                made => return made.map(|()| WorkFolder(folder)),
-            }
-        }
-        unreachable!("a number is free")
-    }
-
-    fn make(&self, name: &str) -> io::Result<PathBuf> {
-        let folder = self.0.join(name);
-        fs::create_dir(&folder).map(|()| folder)
-    }
-}
-
-impl Drop for WorkFolder {
-    fn drop(&mut self) {
-        let _ = fs::remove_dir_all(&self.0);
-    }
 }

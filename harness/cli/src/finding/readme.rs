@@ -4,6 +4,7 @@ use super::manifest::Manifest;
 use aftermath_core::finding::COPIED_FAULTS_MAX;
 use aftermath_record::record::Record;
 use aftermath_record::timeline::Timeline;
+use aftermath_runner::judge::signature::Signature;
 use aftermath_terminal::explain::in_full;
 
 /// `name` is the file name of the archive.
@@ -13,7 +14,11 @@ pub fn readme(name: &str, manifest: &Manifest, record: &Record) -> String {
         None => record.run.scenario.clone(),
     };
     let subject = subject.trim_end();
-    let result = indented(in_full(record, &Timeline::default()).lines());
+    let result = match Signature::of(record) {
+        Some(violation) if manifest.left_out.is_needed => format!("    broken: {violation}\n"),
+        _ => indented(in_full(record, &Timeline::default()).lines()),
+    };
+    let left_out = left_out(name, manifest);
     let masked = if manifest.masked.is_empty() {
         String::new()
     } else {
@@ -60,7 +65,7 @@ You need no aftermath for this. Times are seconds from the start of the load.
 
 Faults that start together share a folder, and only the first {COPIED_FAULTS_MAX} such groups have one. To watch a node
 recover, run its `start` script in a copy of its `after` folder.
-{masked}
+{masked}{left_out}
 ## Repeat it
 
 This runs the scripts of `scenario.toml` and `files/` as you, so read them first.
@@ -74,6 +79,26 @@ Add `--use NAME=PATH` to run your own build of a program. The run had these:
 
 {machine}"
     )
+}
+
+/// The section about the files and variables that the sender has not shared.
+fn left_out(name: &str, manifest: &Manifest) -> String {
+    if manifest.left_out.is_empty() {
+        return String::new();
+    }
+    let advice = if manifest.left_out.is_needed {
+        format!(
+            "The run needs some of them. Its logs, history and disks could show their contents, so this\n\
+             archive has none. To repeat the run, set the variables, and name a folder that has the files:\n\n    \
+             aftermath replay {name} --use .=FOLDER\n"
+        )
+    } else {
+        "The violation repeats with empty files and with `x` as values. To supply a file all the same,\n\
+         add `--use NAME=PATH` to the replay.\n"
+            .to_string()
+    };
+    let names = indented(manifest.left_out_names().iter());
+    format!("\n## What is left out\n\nThe sender has not shared these:\n\n{names}\n{advice}")
 }
 
 /// A block of Markdown in which the texts of the run stay text.

@@ -2,7 +2,7 @@
 //! the programs that are missing or differ.
 
 use super::machine::{abbreviated, sha256};
-use super::manifest::{FILES_FOLDER, Manifest, UsedFile};
+use super::manifest::{FILES_FOLDER, Manifest, UsedFile, outside_file};
 use aftermath_core::Registry;
 use aftermath_core::finding::{Archiving, Graft, ImageChoice, Origin};
 use aftermath_scenario::config::ServiceCase;
@@ -73,6 +73,12 @@ impl<'a> Setup<'a> {
                 setup.grafts.insert(tools.real_path.clone(), Graft::Local(tools.real_path.clone()));
             }
         }
+        if !manifest.left_out.is_needed {
+            let is_outside = |file: &&PathBuf| !file.starts_with(&manifest.surroundings.here);
+            for file in manifest.left_out.files.iter().filter(is_outside) {
+                setup.replace(file, &real_path(&outside_file(folder, file))?);
+            }
+        }
         for replacement in replacements {
             setup.choose(replacement)?;
         }
@@ -86,12 +92,11 @@ impl<'a> Setup<'a> {
         Ok(setup)
     }
 
-    pub fn origin(&self) -> Origin {
-        Origin {
-            surroundings: self.manifest.surroundings.clone(),
-            grafts: self.grafts.clone(),
-            images: self.images.clone(),
-        }
+    /// `variables` take the place of those that are left out.
+    pub fn origin(&self, variables: &BTreeMap<String, String>) -> Origin {
+        let mut surroundings = self.manifest.surroundings.clone();
+        surroundings.variables.extend(variables.clone());
+        Origin { surroundings, grafts: self.grafts.clone(), images: self.images.clone() }
     }
 
     fn choose(&mut self, replacement: &Replacement) -> Result<(), String> {

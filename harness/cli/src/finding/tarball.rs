@@ -1,10 +1,14 @@
 //! Writes a folder as a .tar.gz, and unpacks one. A stranger may have made the archive, so only
 //! plain files and folders are unpacked, and only below the target.
 
-use super::manifest::{ASK_AGAIN, FILES_FOLDER, MANIFEST_FILE, RECORD_FILE, SCENARIO_FILE};
+use super::manifest::{
+    ASK_AGAIN, FILES_FOLDER, MANIFEST_FILE, OUTSIDE_FOLDER, RECORD_FILE, SCENARIO_FILE,
+};
+use aftermath_core::computing::CHARGES_FILE;
 use flate2::Compression;
 use flate2::read::MultiGzDecoder;
 use flate2::write::GzEncoder;
+use std::cell::Cell;
 use std::fs::{self, File};
 use std::io::{self, BufRead, BufReader, BufWriter, Read, Write};
 use std::path::{Component, Path, PathBuf};
@@ -16,11 +20,37 @@ const TOP: &str = "finding";
 const GZIP_MAGIC: [u8; 2] = [0x1f, 0x8b];
 
 /// What a replay needs. The logs and the disks stay in the archive.
-const UNPACKED: [&str; 4] = [MANIFEST_FILE, SCENARIO_FILE, RECORD_FILE, FILES_FOLDER];
+const UNPACKED: [&str; 6] =
+    [MANIFEST_FILE, SCENARIO_FILE, RECORD_FILE, CHARGES_FILE, FILES_FOLDER, OUTSIDE_FOLDER];
 
 /// A small archive can claim to hold any amount of data, so unpacking ends at these limits.
 const BYTES_MAX: u64 = 2 << 30;
 const ENTRIES_MAX: usize = 100_000;
+
+/// The same for the whole archive, with the logs and the disks that are only read past.
+const STORED_BYTES_MAX: u64 = 64 << 30;
+const STORED_ENTRIES_MAX: usize = 5_000_000;
+
+/// The most bytes between the contents of two entries. `tar` keeps a long name or a map of holes in
+/// memory.
+const HEADER_BYTES_MAX: u64 = 16 << 20;
+
+/// A stream that fails once it has given the bytes that it was last allowed.
+struct Metered<'a> {
+    stream: Box<dyn Read>,
+    allowed: &'a Cell<u64>,
+}
+
+impl Read for Metered<'_> {
+    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+        let length = self.stream.read(buffer)?;
+        let left = self.allowed.get().checked_sub(length as u64).ok_or_else(|| {
+            io::Error::other(format!("a header has more than {} MiB", HEADER_BYTES_MAX >> 20))
+        })?;
+        self.allowed.set(left);
+        Ok(length)
+    }
+}
 
 /// Whether a path is meant as an archive, packed or unpacked, and not as a scenario.
 pub fn is_archive(path: &Path) -> bool {
@@ -68,23 +98,37 @@ pub fn unpack(archive: &Path, folder: &Path) -> Result<(), String> {
     let is_compressed = file.fill_buf().map_err(cannot_read)?.starts_with(&GZIP_MAGIC);
     let stream: Box<dyn Read> =
         if is_compressed { Box::new(MultiGzDecoder::new(file)) } else { Box::new(file) };
-    let mut archive = Archive::new(stream);
-    let mut bytes: u64 = 0;
+    let allowed = &Cell::new(HEADER_BYTES_MAX);
+    let mut archive = Archive::new(Metered { stream, allowed });
+    let (mut stored_bytes, mut bytes, mut files) = (0_u64, 0_u64, 0);
     for (count, entry) in archive.entries().map_err(damaged)?.enumerate() {
         let entry = entry.map_err(damaged)?;
+        let is_sparse = entry.header().entry_type().is_gnu_sparse();
+        let stored = if is_sparse { entry.header().entry_size() } else { Ok(entry.size()) };
+        let stored = stored.map_err(damaged)?;
+        stored_bytes = stored_bytes.saturating_add(stored);
+        if stored_bytes > STORED_BYTES_MAX || count >= STORED_ENTRIES_MAX {
+            return Err(too_large(STORED_BYTES_MAX, STORED_ENTRIES_MAX));
+        }
+        allowed.set(stored + HEADER_BYTES_MAX);
         let Some(path) = wanted_path(&entry)? else { continue };
         bytes = bytes.saturating_add(entry.size());
-        if bytes > BYTES_MAX || count > ENTRIES_MAX {
-            return Err(format!(
-                "it has more than {} GiB or {ENTRIES_MAX} files; if you trust it, unpack it with \
-                 `tar -xf` and replay the folder",
-                BYTES_MAX >> 30
-            ));
+        files += 1;
+        if bytes > BYTES_MAX || files > ENTRIES_MAX {
+            return Err(too_large(BYTES_MAX, ENTRIES_MAX));
         }
         unpack_entry(entry, &folder.join(path))?;
     }
     // The checksum of gzip comes after the last entry.
     io::copy(&mut archive.into_inner(), &mut io::sink()).map(drop).map_err(damaged)
+}
+
+fn too_large(bytes: u64, files: usize) -> String {
+    format!(
+        "it has more than {} GiB or {files} files; if you trust it, unpack it with `tar -xf` and \
+         replay the folder",
+        bytes >> 30
+    )
 }
 
 /// The path of an entry without the folder at the top; `None` if a replay does not need it.

@@ -126,7 +126,7 @@ fn a_finding_replays_from_its_archive_only_with_the_same_image() {
     with_own_docker(&project, &sweep).exits(1);
     let broken = project.records().into_iter().find(|record| record.counts.lost > 0).unwrap();
     let mut packing: Vec<&str> = broken.replay.split(' ').skip(1).collect();
-    packing.extend(["--archive", "lost.tar.gz"]);
+    packing.extend(["--archive", "lost.tar.gz", "--share", "."]);
     let packed = with_own_docker(&project, &packing).exits(0);
     assert!(packed.unwrapped().contains("conf/schema"), "{}{}", packed.stdout, packed.stderr);
 

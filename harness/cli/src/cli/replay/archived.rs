@@ -9,7 +9,7 @@ use crate::cli::output::{UsageError, complain, harmless, wrong};
 use crate::cli::selection::load;
 use crate::cli::stop_at::stop_at;
 use crate::finding::{
-    Differences, Machine, Manifest, SCENARIO_FILE, Setup, unpack, with_archiving,
+    Differences, Machine, Manifest, SCENARIO_FILE, Setup, Supplies, unpack, with_archiving,
 };
 use aftermath_core::Registry;
 use aftermath_core::computing::CHARGES_FILE;
@@ -31,6 +31,19 @@ const FURTHER_SEEDS: u32 = 5;
 
 /// The programs that a list names. Another distribution has other versions of all libraries.
 const LISTED_MAX: usize = 8;
+
+const HOW_TO_SUPPLY: &str = "Name a folder with such files: --use .=FOLDER\n\
+                             Or name each file: --use NAME=PATH\n\
+                             Set each variable in the environment.";
+
+/// What the receiver has chosen to put in the place of the sender's.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Change {
+    None,
+    Build,
+    /// A file or a variable that is left out, with or without another build.
+    Data,
+}
 
 /// The run that the archive has.
 struct Finding {
@@ -66,18 +79,28 @@ pub fn replay(args: &ReplayArgs, registry: &Registry, version: &str) -> Result<E
         Signature::of(&record).ok_or_else(|| in_archive("its run is not broken".into()))?;
     let finding = Finding { record, violation };
 
-    let setup = Setup::new(&manifest, &folder, &args.archived.replacements);
+    let supplies = Supplies::find(&manifest, &args.archived.replacements);
+    let supplies = supplies.map_err(|why| wrong(harmless(&why)))?;
+    if supplies.is_empty() && !supplies.missing.is_empty() {
+        let missing = list("the run needs what its sender has left out", &supplies.missing);
+        return Err(in_archive(missing + HOW_TO_SUPPLY));
+    }
+    let copy = (!supplies.is_empty()).then(|| supplies.copy_of(&folder)).transpose();
+    let copy = copy.map_err(|error| in_archive(format!("cannot copy it: {error}")))?;
+    let supplied = copy.as_ref().map_or(&*folder, |copy| copy.path());
+    let setup = Setup::new(&manifest, supplied, &supplies.other_replacements);
     let setup = setup.map_err(|why| wrong(harmless(&why)))?;
     let differences = setup.differences();
     complain(&harmless(&compare(&manifest.machine, &Machine::this(version), &differences)));
+    complain(&harmless(&about_left_out(&manifest, &supplies)));
     ask_for_trust(args, &folder)?;
 
-    let scenario = &mut load(&[folder.join(SCENARIO_FILE)], &[], registry)?[0];
+    let scenario = &mut load(&[supplied.join(SCENARIO_FILE)], &[], registry)?[0];
     if folder.join(CHARGES_FILE).exists() {
         charges::apply(&folder.join(CHARGES_FILE), scenario)?;
     }
     let archiving = Archiving {
-        origin: Some(setup.origin()),
+        origin: Some(setup.origin(supplies.variables())),
         has_one_outcome_at_steps: !manifest.outcomes_in_turn,
         ..Archiving::default()
     };
@@ -91,7 +114,12 @@ pub fn replay(args: &ReplayArgs, registry: &Registry, version: &str) -> Result<E
 
     let records: Vec<Record> = runs.iter().map(|made| made.run.record.clone()).collect();
     let shown = most_telling(&records, &finding);
-    let (conclusion, exit) = conclude(&finding, &records, shown, differences.has_chosen_build);
+    let change = match (supplies.has_own_data, differences.has_chosen_build) {
+        (true, _) => Change::Data,
+        (false, true) => Change::Build,
+        (false, false) => Change::None,
+    };
+    let (conclusion, exit) = conclude(&finding, &records, shown, change);
     let mut made = runs.swap_remove(shown);
     made.run.record.replay = command(args, records[shown].run.seed);
     let mut output = print_run(args, &subject, made);
@@ -170,6 +198,22 @@ fn compare(there: &Machine, here: &Machine, differences: &Differences) -> String
     text
 }
 
+/// What the run gets for the files and variables that the sender has left out.
+fn about_left_out(manifest: &Manifest, supplies: &Supplies) -> String {
+    if !manifest.left_out.is_needed {
+        let title = "The sender has left out these, and the violation does not need them";
+        return list(title, &manifest.left_out_names());
+    }
+    let variables = Vec::from_iter(supplies.variables().keys().map(|name| format!("${name}")));
+    let mut text = list("The run gets your values of", &variables);
+    if !supplies.missing.is_empty() {
+        text += &list("The sender has left out these, which the run may need", &supplies.missing);
+        text += HOW_TO_SUPPLY;
+        text.push('\n');
+    }
+    text
+}
+
 fn list(title: &str, lines: &[String]) -> String {
     let mut text = if lines.is_empty() { String::new() } else { format!("{title}:\n") };
     for line in lines.iter().take(LISTED_MAX) {
@@ -239,12 +283,7 @@ fn most_telling(runs: &[Record], finding: &Finding) -> usize {
 }
 
 /// Whether the violation and the trace have repeated, with the exit code.
-fn conclude(
-    finding: &Finding,
-    runs: &[Record],
-    shown: usize,
-    has_chosen_build: bool,
-) -> (String, Exit) {
+fn conclude(finding: &Finding, runs: &[Record], shown: usize, change: Change) -> (String, Exit) {
     let run = &runs[shown];
     let seed = run.run.seed;
     let violation = &finding.violation;
@@ -270,7 +309,12 @@ fn conclude(
                           the run first, which keeps only the faults that the violation needs.";
             (advice.to_string(), Exit::Inconclusive)
         }
-        _ if has_chosen_build => {
+        _ if change == Change::Data => {
+            let advice = "Your files or variables stand for some that the sender has left out, so \
+                          this does not show a fix. Ask for an archive that has them.";
+            (advice.to_string(), Exit::Inconclusive)
+        }
+        _ if change == Change::Build => {
             let advice = "Your build differs, so it may be fixed. A race can also hide in \
                           another schedule: raise --further-seeds to be surer.";
             (advice.to_string(), Exit::Held)
