@@ -203,7 +203,9 @@ fn a_sweep_without_steps_has_tested_nothing() {
     history(&mut records[0]).steps.sweep.as_mut().unwrap().steps.clear();
     assert_eq!(verdict(&records), Status::Inconclusive);
     assert_says(&terminal(&records), "the sweep has tested nothing");
-    assert!(junit_results(&records).iter().all(|line| line.ends_with(": skipped")));
+    let mut results = junit_results(&records);
+    assert_eq!(results.pop().unwrap(), "the result passes: failed");
+    assert!(results.iter().all(|line| line.ends_with(": skipped")));
     html::render(&report(&records)).unwrap();
 }
 

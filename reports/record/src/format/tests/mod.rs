@@ -336,6 +336,8 @@ fn every_field_of_a_record_is_documented_and_nothing_else_is() {
 fn every_field_of_a_case_is_documented_and_nothing_else_is() {
     let mut case: CaseResult = sample::three_strategies_cases().remove(0);
     case.checks = vec![check()];
+    case.accepts_loss = true;
+    case.is_expected_uncovered = true;
     let mut found = BTreeSet::new();
     paths(&serde_json::to_value(case).expect("JSON"), "", &mut found);
     assert_eq!(documented("Fields of a case"), found);
