@@ -97,8 +97,8 @@ fn files_of_all(folder: &str) -> Vec<(String, Vec<u8>)> {
     files
 }
 
-/// Files that only `aftermath campaign` writes.
-const OF_CAMPAIGNS: &[&str] = &["campaign.lock", "failures/"];
+/// Files that only `aftermath campaign` writes, and the list that names one of them.
+const OF_CAMPAIGNS: &[&str] = &["campaign.lock", "failures/", "aftermath-files.txt"];
 
 #[test]
 #[ignore = "gate"]
