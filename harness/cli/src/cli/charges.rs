@@ -3,12 +3,15 @@
 use super::output::{UsageError, harmless, wrong};
 use aftermath_core::computing::{CHARGES_FILE, CHARGES_FORMAT_VERSION, EarlierCharges};
 use aftermath_scenario::config::Scenario;
+use aftermath_tables::files;
 use serde::Deserialize;
 use std::fmt::Display;
-use std::fs;
 use std::num::NonZeroU64;
 use std::path::Path;
 use std::sync::Arc;
+
+/// The limit of a file of charges.
+const BYTES_MAX: u64 = 256 << 20;
 
 /// What a replay says if its charges did not fit it to the end.
 pub const NOT_REPEATED: &str = "note: this run differs from the one that the charges are of, so its \
@@ -38,7 +41,7 @@ struct ChargesVersion {
 }
 
 fn read(file: &Path) -> Result<EarlierCharges, String> {
-    let bytes = fs::read(file).map_err(with_hint)?;
+    let bytes = files::bytes(file, BYTES_MAX).map_err(with_hint)?;
     // Editors on Windows put a byte order mark in front.
     let json = bytes.strip_prefix("\u{feff}".as_bytes()).unwrap_or(&bytes);
     let ChargesVersion { format_version } = serde_json::from_slice(json).map_err(with_hint)?;

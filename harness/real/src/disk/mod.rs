@@ -17,8 +17,10 @@
 //! | `tears` | chooses which overwritten pages it keeps |
 //! | `setbacks` | says what that has done to each file |
 //! | `layer/` | the part of a node's disk that lies over the machine's files |
+//! | `adoption` | makes durable what the machine or another host has put there |
 //! | `damage` | corrupts or truncates a file |
 
+mod adoption;
 mod damage;
 mod device;
 mod durable;

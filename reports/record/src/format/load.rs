@@ -5,8 +5,11 @@ use crate::format::timeline::TracedRun;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use std::fs;
-use std::io::{self, BufRead, BufReader};
+use std::io::{self, BufRead, BufReader, Read};
 use std::path::{Path, PathBuf};
+
+/// The limit of one line, such as a record with its history.
+const LINE_BYTES_MAX: u64 = 256 << 20;
 
 /// A file that could not be read, with the line and the reason.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
@@ -165,12 +168,19 @@ pub fn each_line(
     let mut bytes = Vec::new();
     loop {
         bytes.clear();
-        let length = file.read_until(b'\n', &mut bytes).map_err(unreadable)?;
+        let length = (&mut file).take(LINE_BYTES_MAX + 1).read_until(b'\n', &mut bytes);
+        let length = length.map_err(unreadable)?;
         if length == 0 {
             return Ok(());
         }
         number += 1;
         let fail = |what: String| error(Some(number), what);
+        if length as u64 > LINE_BYTES_MAX {
+            let limit = LINE_BYTES_MAX >> 20;
+            return Err(fail(format!(
+                "the line is longer than {limit} MiB; name a file that aftermath has written"
+            )));
+        }
         let line = std::str::from_utf8(&bytes).map_err(|e| fail(format!("not text: {e}")))?.trim();
         if !line.is_empty() {
             each(offset, line).map_err(|error| fail(error.0))?;
@@ -189,6 +199,13 @@ mod tests {
         let path = std::env::temp_dir().join(format!("aftermath-{}-{name}", std::process::id()));
         fs::write(&path, text).unwrap();
         path
+    }
+
+    #[cfg(unix)]
+    #[test]
+    fn a_line_without_an_end_is_refused_at_its_limit() {
+        let error = read_records(Path::new("/dev/zero")).unwrap_err().to_string();
+        assert!(error.contains("longer than 256 MiB"), "{error}");
     }
 
     fn error(name: &str, text: &str) -> String {

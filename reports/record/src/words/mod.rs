@@ -21,6 +21,7 @@ use crate::format::record::{
 use crate::format::timeline::Lane;
 use crate::words::outcome::{NO_GUARANTEE, Outcome};
 use std::collections::BTreeMap;
+use std::collections::BTreeSet;
 
 /// How often a probabilistic fault took effect: "27 of 541, 4.99% where 5% was set".
 pub fn rate(rate: &Rate) -> String {
@@ -445,13 +446,8 @@ pub fn client_error(debug: &str) -> String {
 
 /// Each name once, in the order in which they come first.
 pub fn distinct(names: impl Iterator<Item = String>) -> Vec<String> {
-    let mut list = Vec::new();
-    for name in names {
-        if !list.contains(&name) {
-            list.push(name);
-        }
-    }
-    list
+    let mut seen = BTreeSet::new();
+    names.filter(|name| seen.insert(name.clone())).collect()
 }
 
 /// The text with a capital at its beginning.

@@ -20,6 +20,7 @@ use std::cell::OnceCell;
 use std::collections::BTreeMap;
 use std::ffi::{OsStr, OsString};
 use std::fs;
+use std::io::Read;
 use std::path::{Path, PathBuf};
 use walkdir::WalkDir;
 
@@ -187,6 +188,9 @@ fn declared<'t>(text: &'t str, keyword: &str) -> Option<&'t str> {
     text.lines().find_map(|line| line.strip_prefix(keyword))?.trim().split([';', ' ']).next()
 }
 
+/// The text of a source file. A line beyond its first 16 MiB is named without its text.
 fn text_of(path: &Path) -> String {
-    String::from_utf8_lossy(&fs::read(path).unwrap_or_default()).replace('\u{feff}', "")
+    let mut bytes = Vec::new();
+    let _ = fs::File::open(path).and_then(|file| file.take(16 << 20).read_to_end(&mut bytes));
+    String::from_utf8_lossy(&bytes).replace('\u{feff}', "")
 }

@@ -17,21 +17,18 @@
 //! | file | contents |
 //! |---|---|
 //! | `claims` | the log of who has changed what |
-//! | `adoption` | makes the present state of paths durable |
 //! | `restore` | gives the node's paths other files |
 
-mod adoption;
 mod claims;
 mod restore;
 
 use super::names::{Id, unless_gone};
 use crate::isolation::{self, CHANGES, Place, Places, changed};
-use adoption::{Adopted, Adoption};
 use aftermath_core::dependencies::is_bytecode;
 use aftermath_interpose::trace::Edit;
 use claims::{Claim, Claims};
 use rustix::fs::{Mode, OFlags, open};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, Metadata};
 use std::io;
 use std::os::unix::fs::MetadataExt;
@@ -41,6 +38,17 @@ use walkdir::WalkDir;
 /// The files of a cover that have the claims, and the names of the hosts that are tasks.
 const LOG: &str = "claims";
 const TASKS: &str = "tasks";
+
+/// How much of a path becomes durable.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Adopted {
+    /// Only its name, because all data that is written there is this node's.
+    Name,
+    NameAndData,
+}
+
+/// Paths of the machine. Their order puts a folder before its contents.
+pub type Adoption = BTreeMap<PathBuf, Adopted>;
 
 /// One host's part of the layer.
 pub struct Layer {
@@ -87,7 +95,7 @@ impl Layer {
         self.on_machine(changed).is_some_and(|path| !self.claims.own.contains(&path))
     }
 
-    /// A path relative to the root, as a result names it.
+    /// A path of the machine, or one relative to the root, as a result names it.
     pub fn shown(&self, relative: &Path) -> PathBuf {
         self.places.shown(&Path::new("/").join(relative))
     }
@@ -96,6 +104,26 @@ impl Layer {
     pub fn owns(&self, path: &Path) -> bool {
         self.claims.is_last(path)
             || (self.is_only_writer(path) && changed(&self.cover, path).is_file())
+    }
+
+    /// Whether this host was the last to change a path of the machine.
+    pub(super) fn is_last_editor(&self, path: &Path) -> bool {
+        self.claims.is_last(path)
+    }
+
+    /// The paths of the machine in this part, with the folders above them.
+    pub(super) fn paths(&self) -> impl Iterator<Item = &PathBuf> {
+        self.claims.own.iter()
+    }
+
+    /// The paths in this part that some host has changed.
+    pub(super) fn edited_paths(&self) -> impl Iterator<Item = &PathBuf> {
+        self.paths().filter(|path| self.claims.editors.contains_key(*path))
+    }
+
+    /// The place of a path of the machine below the root.
+    pub(super) fn changed(&self, path: &Path) -> PathBuf {
+        changed(&self.cover, path)
     }
 
     /// Whether it has ever changed a path of the machine.
@@ -240,7 +268,7 @@ impl Layer {
     }
 
     /// How much becomes durable of a path that another host has changed last.
-    fn adopted_of(&self, path: &Path) -> Adopted {
+    pub(super) fn adopted_of(&self, path: &Path) -> Adopted {
         if self.is_only_writer(path) { Adopted::Name } else { Adopted::NameAndData }
     }
 
@@ -249,13 +277,13 @@ impl Layer {
     }
 
     /// Whether another host may still write a file.
-    fn has_other_writers(&self, path: &Path) -> bool {
+    pub(super) fn has_other_writers(&self, path: &Path) -> bool {
         let mut writers = self.claims.editors.get(path).into_iter().flat_map(|it| &it.writers);
         writers.any(|host| *host != self.claims.host && !self.tasks.contains(host))
     }
 
     /// Whether this host too may still write a file.
-    fn is_writer(&self, path: &Path) -> bool {
+    pub(super) fn is_writer(&self, path: &Path) -> bool {
         let host = &self.claims.host;
         let has_written = self.claims.editors.get(path).is_some_and(|it| it.writers.contains(host));
         has_written && !self.tasks.contains(host)

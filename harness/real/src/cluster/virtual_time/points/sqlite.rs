@@ -23,7 +23,9 @@ const SYNC_WITHIN_NS: u64 = 5_000_000;
 /// After a run has copied so many bytes, its further commits get no description.
 const COPIED_BYTES_MAX: u64 = 2 << 30;
 
-const COPY: &str = "sqlite-copy";
+/// The copy of a database, in the sandbox's own memory. SQLite needs an absolute path, and the folder of
+/// the run has none below the cover.
+const COPY: &str = "/dev/shm/sqlite-copy";
 
 /// The page of an index counts for its table. A trigger may have the name of another table.
 const TABLES_OF_PAGES: &str = "

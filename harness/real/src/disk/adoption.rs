@@ -1,30 +1,19 @@
 //! Makes paths of the layer durable as they are now, because no power loss of this node can undo what
 //! the machine or another host has put there.
 
-use crate::disk::durable::Durable;
-use crate::disk::names::{Id, Kind, Names, unless_gone};
-use crate::disk::pages::{PAGE, differences};
-use crate::isolation::changed;
+use super::durable::Durable;
+use super::layer::{Adopted, Adoption};
+use super::names::{Id, Kind, Names, unless_gone};
+use super::pages::{PAGE, differences};
 use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::io;
 use std::path::{Path, PathBuf};
 use walkdir::WalkDir;
 
-/// How much of a path becomes durable.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub enum Adopted {
-    /// Only its name, because all data that is written there is this node's.
-    Name,
-    NameAndData,
-}
-
-/// Paths of the machine. Their order puts a folder before its contents.
-pub type Adoption = BTreeMap<PathBuf, Adopted>;
-
 impl Durable {
     fn changed(&self, path: &Path) -> PathBuf {
-        self.layer.as_ref().map_or(path.into(), |layer| changed(&layer.cover, path))
+        self.layer.as_ref().map_or(path.into(), |layer| layer.changed(path))
     }
 
     /// The identity of the durable file or folder at a path of the machine, if there is one.
@@ -34,14 +23,14 @@ impl Durable {
     }
 
     /// Whether there is anything at one of these paths, now or in the store.
-    pub(in crate::disk) fn knows_any(&self, paths: &Adoption) -> bool {
+    pub(super) fn knows_any(&self, paths: &Adoption) -> bool {
         let exists = |path: &PathBuf| self.changed(path).symlink_metadata().is_ok();
         self.names.is_some()
             && paths.keys().any(|path| exists(path) || self.durable_id(path).is_some())
     }
 
     /// Makes these paths durable as they are now.
-    pub(in crate::disk) fn adopt(&mut self, paths: &Adoption) -> io::Result<()> {
+    pub(super) fn adopt(&mut self, paths: &Adoption) -> io::Result<()> {
         let Some(mut names) = self.names.clone() else { return Ok(()) };
         for (path, adopted) in paths {
             let (Some(parent), Some(name)) = (path.parent(), path.file_name()) else { continue };
@@ -65,7 +54,7 @@ impl Durable {
     }
 
     /// The identities of the folders at and below a path of the machine, as far as the layer has them.
-    pub(in crate::disk) fn folder_ids(&self, path: &Path) -> BTreeMap<PathBuf, Id> {
+    pub(super) fn folder_ids(&self, path: &Path) -> BTreeMap<PathBuf, Id> {
         let entries = WalkDir::new(self.changed(path)).into_iter().flatten();
         let folders = entries.filter(|entry| entry.file_type().is_dir());
         folders
@@ -74,7 +63,7 @@ impl Durable {
     }
 
     /// Lets each folder that has taken the place of one of the `earlier` ones stand for it.
-    pub(in crate::disk) fn replace_folders(
+    pub(super) fn replace_folders(
         &mut self,
         path: &Path,
         earlier: &BTreeMap<PathBuf, Id>,
@@ -112,19 +101,19 @@ impl Durable {
 
     /// Before a power loss, makes durable what other hosts have done to this node's paths. Returns a
     /// file whose changes may be this node's or another's, if there is one.
-    pub(in crate::disk) fn spare_others(&mut self) -> io::Result<Option<PathBuf>> {
+    pub(super) fn spare_others(&mut self) -> io::Result<Option<PathBuf>> {
         let Some(layer) = &mut self.layer else { return Ok(None) };
         layer.refresh()?;
         let layer = self.layer.as_ref().expect("it was there just now");
         let (mut adopted, mut only_renamed) = (Adoption::new(), Vec::new());
         let mut unclear = None;
-        for path in layer.claims.own.iter().filter(|it| layer.claims.editors.contains_key(*it)) {
+        for path in layer.edited_paths() {
             if layer.has_other_writers(path) && layer.is_writer(path) {
                 if unclear.is_none() && self.has_unsynced_file(path)? {
-                    unclear = Some(layer.places.shown(path));
+                    unclear = Some(layer.shown(path));
                 }
                 adopted.insert(path.clone(), Adopted::NameAndData);
-            } else if !layer.claims.is_last(path) {
+            } else if !layer.is_last_editor(path) {
                 adopted.extend(path.ancestors().map(|it| (it.into(), layer.adopted_of(it))));
             } else if layer.has_other_writers(path) {
                 only_renamed.push(self.changed(path));
@@ -132,7 +121,7 @@ impl Durable {
         }
         // Losing the rest, such as the journal of a shared database, could leave an impossible state.
         if unclear.is_some() {
-            adopted.extend(layer.claims.own.iter().map(|it| (it.clone(), Adopted::NameAndData)));
+            adopted.extend(layer.paths().map(|it| (it.clone(), Adopted::NameAndData)));
         }
         for file in only_renamed.iter().filter(|file| file.is_file()) {
             self.overwrite(file)?;
