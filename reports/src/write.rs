@@ -11,10 +11,11 @@ use aftermath_record::files::{
     RenderError, Streamed, WriteError, jsonl, make_folder, versioned_jsonl, write_with,
 };
 use aftermath_record::record::Record;
+use aftermath_record::success::NoPass;
 use aftermath_record::summary::Report;
 use aftermath_terminal::systems::Systems;
 use std::fs;
-use std::io::{self, Write};
+use std::io::{self, Read, Write};
 #[cfg(unix)]
 use std::os::unix::fs::symlink;
 use std::path::{Path, PathBuf};
@@ -120,6 +121,11 @@ pub fn write_report(
     made.add(TIMELINES, versioned_jsonl(&report.timelines));
     made.add("summary.csv", summary_csv::render(&report.rows));
     made.add("summary.md", markdown::render(report));
+    if let Some(Err(why)) = report.own_decision
+        && NoPass::LASTING.contains(&why)
+    {
+        made.add(NOT_PASSED, format!("{why}\n"));
+    }
     if !report.coverage.is_empty() {
         made.add(COVERAGE, coverage::table(&report.coverage));
     }
@@ -136,6 +142,19 @@ pub fn write_report(
     own.remove(|name| is_optional(name) && made.files.iter().all(|(new, _)| new != name))?;
     Ok(dir.join("report.html"))
 }
+
+/// Why the command that wrote a folder did not pass, if that does not follow from the records alone, as
+/// after a comparison with a baseline.
+pub fn stored_failure(dir: &Path) -> Option<NoPass> {
+    let mut text = String::new();
+    fs::File::open(dir.join(NOT_PASSED)).ok()?.take(1 << 10).read_to_string(&mut text).ok()?;
+    let known = NoPass::LASTING.into_iter().find(|why| why.to_string() == text.trim());
+    // Another release may have other words for it.
+    Some(known.unwrap_or(NoPass::Broken))
+}
+
+/// The file that [`stored_failure`] reads.
+const NOT_PASSED: &str = "not-passed.txt";
 
 /// The file of the records.
 pub const RECORDS: &str = "records.jsonl";
@@ -190,7 +209,7 @@ impl ResultKind {
 
 /// Whether only some reports have a file of that name.
 fn is_optional(name: &str) -> bool {
-    [COVERAGE, SYSTEMS].contains(&name) || figures::is_file_name(name)
+    [COVERAGE, SYSTEMS, NOT_PASSED].contains(&name) || figures::is_file_name(name)
 }
 
 /// Writes `confirmation.jsonl`, the records of a pick on fresh seeds, into `dir`.

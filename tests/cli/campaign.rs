@@ -277,8 +277,13 @@ fn after_a_time_limit_the_same_command_continues_the_campaign() {
         campaign(path, &out, &["--cpu-limit", "0s"]).exits(4).complains("CPU limit reached");
     }
     let ran = campaign(path, &out, &["--time-limit", "20ms", "--jobs", "1"]);
-    // Some cases have no run yet, so it cannot pass.
-    assert!(matches!(ran.code, Some(1 | 3 | 4)), "{ran:?}");
+    // It can pass only if the time has sufficed for a run of each case.
+    let has_all_cases =
+        ["? amnesia", "? passive", "? strata"].iter().all(|it| ran.stdout.contains(it));
+    assert!(
+        matches!(ran.code, Some(1 | 3 | 4)) || (ran.code == Some(0) && has_all_cases),
+        "{ran:?}"
+    );
     campaign(path, &out, &["--time-limit", "1h"]).exits(1);
     same(whole, &out, &[]);
     for wrong in ["10", "1.m", "m", "2d"] {

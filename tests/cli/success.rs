@@ -249,6 +249,42 @@ fn a_loss_behind_an_exactly_once_sink_is_no_pass_although_the_transaction_has_ex
 }
 
 #[test]
+fn a_report_does_not_pass_the_folder_of_a_command_that_has_failed() {
+    let project = Project(Scratch::new("success"));
+    project.0.write("job.toml", EXPIRING.replace("60ms", "60s"));
+    project.run("check job.toml --baseline base.toml --bless").exits(0);
+    project.0.write("job.toml", EXPIRING);
+    for line in ["check job.toml --baseline base.toml", "pick job.toml --confirm 1"] {
+        project.assert_exits(line, 1);
+        project.run("report out --out out").exits(0);
+        assert!(!project.junit_passes("out"), "{line}");
+        project.run("report out --strict --out merged").exits(1);
+    }
+}
+
+#[test]
+fn a_sweep_accepts_a_loss_only_up_to_the_bound_of_its_scenario() {
+    let project = Project(Scratch::new("success"));
+    for (bound, code) in [("lost = { max = 1 }", 1), ("lost = { max = 300 }", 0)] {
+        project.0.write("job.toml", format!("expect.{bound}\n{EXPIRING}"));
+        project.assert_exits("sweep job.toml --limit 1", code);
+    }
+}
+
+#[test]
+fn a_diagram_replaces_only_an_earlier_one() {
+    let project = Project::new("passive-standby", "", LOSS);
+    for name in ["run.svg", "run.png"] {
+        let line = format!("replay job.toml --diagram {name}");
+        project.run(&line).exits(0);
+        project.run(&line).exits(0);
+        project.0.write(name, "mine");
+        project.run(&line).exits(2).complains("aftermath did not write this file");
+        assert_eq!(fs::read_to_string(project.0.at(name)).unwrap(), "mine");
+    }
+}
+
+#[test]
 fn the_verdict_of_an_earlier_release_accepts_no_loss() {
     let project = Project::with_two_losses("expect.delivery = 'gap'");
     project.assert_exits("run job.toml", 0);

@@ -72,11 +72,27 @@ pub fn describes_a_break(case: AnyCase) -> bool {
         && *expect != Expect { status: expect.status, ..Expect::default() }
 }
 
-/// Whether a case accepts a loss in any way. A sweep asks this, because it checks no bounds.
-pub fn accepts_loss(case: AnyCase) -> bool {
-    let mut bounds = case.expect().run.iter();
-    bounds.any(|(quantity, bound)| allows_loss(*quantity, &resolve(case, *quantity, bound).1))
-        || Expected::of(case).accepts_loss()
+/// Whether a case accepts the loss of a run in which a quantity such as `lost` has this `count`. A sweep
+/// asks this, because it checks no other bounds.
+pub fn accepts_loss(case: AnyCase, count: impl Fn(Quantity) -> u64) -> bool {
+    let mut expected = Expected::of(case);
+    let of_runs = case
+        .expect()
+        .run
+        .iter()
+        .map(|(quantity, bound)| (*quantity, resolve(case, *quantity, bound).1));
+    let of_all =
+        std::mem::take(&mut expected.numbers).into_iter().map(|it| (it.quantity, it.limit));
+    let mut is_accepted = expected.accepts_loss();
+    for (quantity, limit) in
+        of_runs.chain(of_all).filter(|(quantity, limit)| allows_loss(*quantity, limit))
+    {
+        if limit.upper().is_some_and(|max| count(quantity) > max) {
+            return false;
+        }
+        is_accepted |= count(quantity) > 0;
+    }
+    is_accepted
 }
 
 /// The expectations of a case, less those that describe a failure which it expects. Under those, a

@@ -57,6 +57,14 @@ fn a_cluster_in_real_time_is_not_archived() {
     archive(&scratch, "race", 0, &[]).exits(2).complains("add --deterministic");
 }
 
+#[test]
+fn an_archive_replaces_no_other_file() {
+    let scratch = sender();
+    let file = scratch.write("finding.tar.gz", "mine");
+    archive(&scratch, "race", 0, &[]).exits(2).complains("which aftermath did not write");
+    assert_eq!(std::fs::read_to_string(file).unwrap(), "mine");
+}
+
 mod wide {
     use super::*;
     use crate::clusters::finding::{files_in, sample};

@@ -5,7 +5,7 @@ use super::exit::Exit;
 use super::folder::Folder;
 use super::output::{Output, UsageError, complain, harmless, wrong};
 use super::selection::load;
-use crate::finding::{Omission, PackError, Packed, Packing, Sharing, pack};
+use crate::finding::{Omission, PackError, Packed, Packing, Sharing, is_packed_finding, pack};
 use aftermath_core::Registry;
 use aftermath_record::words::plural;
 use aftermath_runner::judge::record::{RunId, quote};
@@ -36,6 +36,11 @@ pub fn check<'a>(case: AnyCase<'a>, file: &Path) -> Result<&'a ServiceCase, Usag
     let name = file.to_string_lossy();
     if file.is_dir() || !(name.ends_with(".tar.gz") || name.ends_with(".tgz")) {
         return Err(wrong(format!("--archive {name}: name a file that ends in .tar.gz")));
+    }
+    if file.metadata().is_ok_and(|it| it.len() > 0) && !is_packed_finding(file) {
+        return Err(wrong(format!(
+            "--archive would replace {name}, which aftermath did not write; choose another name, or move it"
+        )));
     }
     Ok(service)
 }

@@ -1,6 +1,7 @@
 //! `aftermath replay`: one run, twice, with its full trace.
 
 mod archived;
+mod diagram;
 
 use super::archive;
 use super::args::{Format, ReplayArgs};
@@ -34,17 +35,14 @@ use aftermath_runner::subject::service::ServiceSubject;
 
 use aftermath_core::cluster::MERGED_LOG;
 use aftermath_core::seed::Seed;
-use aftermath_record::record::{Record, RunIdentity, Status};
+use aftermath_record::record::{Record, Status};
 use aftermath_record::success::{Completeness, Standing, decide};
 use aftermath_record::timeline::Timeline;
 use aftermath_record::words::seconds;
-use aftermath_reports::figures;
 use aftermath_runner::dataflow::world::{agreement, trace};
 use aftermath_scenario::config::{AnyCase, Case, Scenario, Worlds};
 use aftermath_terminal::explain::in_full;
-use std::fmt::Display;
-use std::fs;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::rc::Rc;
 
 /// Runs one run again and tells what happened.
@@ -183,7 +181,7 @@ fn strategy(
                 reference.log.plan.limits.passages
             )));
         }
-        draw(file, &record.run, &timeline)?;
+        diagram::draw(file, &record.run, &timeline)?;
     }
     let output = print(args, &record, &timeline, events);
     if let Some(difference) = differs.or_else(|| reference.difference.clone()) {
@@ -202,7 +200,7 @@ fn service(args: &ReplayArgs, subject: &ServiceSubject, id: RunId) -> Result<Exi
     let told = subject.replay(id, args.stretch.as_ref(), &shown).map_err(wrong)?;
     check_stretch(args, &told.record)?;
     if let Some(file) = &args.diagram {
-        draw(file, &told.record.run, &told.timeline)?;
+        diagram::draw(file, &told.record.run, &told.timeline)?;
     }
     let events = args.trace.as_ref().map(|_| told.trace);
     Ok(print(args, &told.record, &told.timeline, events)
@@ -311,16 +309,4 @@ fn exit(case: AnyCase, record: &Record) -> Exit {
         status => status.into(),
     };
     conclude(decide(Completeness::Whole, [standing]))
-}
-
-/// Writes the space-time diagram of a run.
-fn draw(file: &Path, run: &RunIdentity, timeline: &Timeline) -> Result<(), UsageError> {
-    let failed = |why: &dyn Display| wrong(format!("{}: {why}", file.display()));
-    let Some(figure) = figures::of_run(run, timeline) else {
-        return Err(failed(&"no fault was injected in this run, so there is nothing to draw"));
-    };
-    let is_png = file.extension().is_some_and(|extension| extension.eq_ignore_ascii_case("png"));
-    let bytes = if is_png { figure.png() } else { figure.svg().map(String::into_bytes) };
-    let bytes = bytes.map_err(|error| failed(&error))?;
-    fs::write(file, bytes).map_err(|error| failed(&format!("cannot be written: {error}")))
 }

@@ -2,7 +2,7 @@
 
 use super::args::ReportArgs;
 use super::exit::Exit;
-use super::folder::Folder;
+use super::folder::{Folder, folder_of};
 use super::output::{Output, UsageError, complain, disagree, harmless, screen, wrong};
 use crate::records::{
     MergedRecords, MergedSummary, copy_run_folder, is_of_one_run, record_files, without_campaign,
@@ -61,6 +61,14 @@ fn write_report(files: &[PathBuf], args: &ReportArgs) -> Result<Exit, UsageError
         let decision = decide(Completeness::Unfinished, summary.report.standings());
         summary.report.own_decision = Some(decision);
     }
+    // The other folders may have the runs that one of them lacks.
+    let lacks_runs = files.len() == 1 || summary.report.lacks_runs();
+    let mut failures = files.iter().filter_map(|file| write::stored_failure(folder_of(file)));
+    if summary.report.decide().is_ok()
+        && let Some(why) = failures.find(|why| *why != NoPass::Cut || lacks_runs)
+    {
+        summary.report.own_decision = Some(Err(why));
+    }
     if unlinked > 0 {
         complain(&format!(
             "warning: the report does not link the history and logs of {unlinked} of {} runs: \
@@ -93,6 +101,9 @@ fn strict_exit(summary: &MergedSummary) -> Exit {
             row.losses_to_accept > 0 && report.case_of(row).is_some_and(|case| !case.accepts_loss)
         };
         let advice = match why {
+            NoPass::Broken | NoPass::UnacceptedLoss if report.own_decision.is_some() => {
+                ", as the command that wrote these records has found"
+            }
             NoPass::Cut => "; finish every part, and name all their records",
             NoPass::Unfinished => "; run it again, and a sweep resumes",
             NoPass::Inconclusive if report.rows.iter().any(is_unjudged) => {

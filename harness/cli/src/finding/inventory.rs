@@ -28,7 +28,7 @@ const INSTALLATIONS: [&str; 2] = [".tools", "node_modules"];
 const PACKAGE_FOLDERS: [&str; 2] = ["dist-packages", "site-packages"];
 
 /// The folders that are installed beside the `bin` of a program, as in a JDK or an environment of conda.
-const BESIDE_BIN: [&str; 7] = ["bin", "conf", "lib", "lib64", "libexec", "share", "ssl"];
+const BESIDE_BIN: [&str; 6] = ["bin", "lib", "lib64", "libexec", "share", "ssl"];
 
 /// Every machine has its own version of the files in these folders.
 const SYSTEM_FOLDERS: [&str; 6] = ["/bin", "/etc", "/lib", "/lib64", "/sbin", "/usr"];
@@ -129,6 +129,9 @@ impl Inventory {
             installed
                 .extend(prefix.into_iter().flat_map(|it| BESIDE_BIN.map(|name| it.join(name))));
         }
+        // Only Java's `conf` is installed. Any other program has its user's settings there.
+        let runtimes = installed.iter().filter(|lib| lib.join("modules").is_file());
+        installed.extend(Vec::from_iter(runtimes.map(|lib| lib.with_file_name("conf"))));
         // Programs keep their users' data there.
         installed.remove(&home.join(".local/share"));
         installed.extend(self.installations.iter().filter_map(|it| it.canonicalize().ok()));

@@ -47,4 +47,4 @@ pub use pack::{PackError, Packed, Packing, pack};
 pub use redaction::{Omission, Sharing};
 pub use setup::{Differences, Replacement, Setup, with_archiving};
 pub use supplies::Supplies;
-pub use tarball::{is_archive, unpack};
+pub use tarball::{is_archive, is_packed_finding, unpack};

@@ -68,6 +68,14 @@ pub fn is_archive(path: &Path) -> bool {
         && start == GZIP_MAGIC
 }
 
+/// Whether a file is an archive that aftermath has packed.
+pub fn is_packed_finding(path: &Path) -> bool {
+    let mut header = tar::Header::new_gnu();
+    let read = File::open(path)
+        .and_then(|file| MultiGzDecoder::new(file).read_exact(header.as_mut_bytes()));
+    read.is_ok() && header.path().is_ok_and(|first| first == Path::new(TOP))
+}
+
 /// Packs a folder. The holes of its files stay holes.
 pub fn write(folder: &Path, archive: &Path) -> io::Result<()> {
     let file = BufWriter::new(File::create(archive)?);

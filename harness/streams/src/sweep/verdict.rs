@@ -59,6 +59,11 @@ pub enum Breach {
 }
 
 impl Verdict {
+    /// The number of inputs that are missing from the state of the job.
+    pub fn missing_inputs(&self) -> u64 {
+        self.counts.inputs.map_or(0, |inputs| inputs.missing)
+    }
+
     /// Breaks a run that shows less than `--guarantee` demands. Any other run is inconclusive if it
     /// [lacks](Certainty::lack) evidence.
     pub fn demand(&mut self, demanded: &Guarantee) {

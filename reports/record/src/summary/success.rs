@@ -80,6 +80,12 @@ pub enum NoPass {
     NothingHeld,
 }
 
+impl NoPass {
+    /// The failures that no records of another folder can make up for, and that a folder therefore keeps.
+    pub const LASTING: [NoPass; 4] =
+        [NoPass::Broken, NoPass::UnacceptedLoss, NoPass::Unfinished, NoPass::Cut];
+}
+
 /// Whether a result passes, or why it does not.
 pub type PassDecision = Result<Pass, NoPass>;
 

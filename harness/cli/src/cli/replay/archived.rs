@@ -15,6 +15,7 @@ use aftermath_core::Registry;
 use aftermath_core::computing::CHARGES_FILE;
 use aftermath_core::finding::Archiving;
 use aftermath_record::record::{Record, Status};
+use aftermath_record::success::{Completeness, decide};
 use aftermath_record::words::{self, plural};
 use aftermath_runner::judge::record::{RunId, quote};
 use aftermath_runner::judge::signature::Signature;
@@ -317,7 +318,7 @@ fn conclude(finding: &Finding, runs: &[Record], shown: usize, change: Change) ->
         _ if change == Change::Build => {
             let advice = "Your build differs, so it may be fixed. A race can also hide in \
                           another schedule: raise --further-seeds to be surer.";
-            (advice.to_string(), Exit::Held)
+            (advice.to_string(), decide(Completeness::Whole, [run.status.into()]).into())
         }
         _ => {
             let advice = "This does not show a fix: raise --further-seeds. To try another build, \

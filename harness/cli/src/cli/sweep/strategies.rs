@@ -13,6 +13,7 @@ use crate::sweep::findings::findings;
 use aftermath_core::faults;
 use aftermath_core::seed::Seed;
 use aftermath_record::files::versioned_jsonl;
+use aftermath_record::quantity::Quantity;
 use aftermath_record::record::Status;
 use aftermath_record::success::{Completeness, Standing, decide};
 use aftermath_record::words::{distinct, plural};
@@ -198,13 +199,17 @@ impl<'a> StrategySweeper<'a> {
     /// The first run that keeps its claim, but loses data behind a transactional sink although the user
     /// has not accepted that. Runs that are not covered are only counted, as those of a swarm are.
     fn unaccepted_loss<'s>(&self, sweep: &Sweep, swept: &'s Swept) -> Option<&'s SweptRun> {
-        let is_accepted = accepts_loss(sweep.case.into())
-            || self.request.args.demand.guarantee.is_some_and(|demanded| demanded.guarantee().gap);
+        let is_accepted = self.request.args.demand.guarantee.is_some_and(|it| it.guarantee().gap);
         if is_accepted || sweep.case.config.cluster.sink.kind != SinkKind::Transactional {
             return None;
         }
         let mut verdicts = self.verdicts(swept);
-        verdicts.find(|(_, it)| it.status == Status::Held && it.observed.gap).map(|(run, _)| run)
+        let is_unaccepted = |it: &Verdict| {
+            let count =
+                |quantity| if quantity == Quantity::Lost { it.lost } else { it.missing_inputs() };
+            it.status == Status::Held && it.observed.gap && !accepts_loss(sweep.case.into(), count)
+        };
+        verdicts.find(|(_, verdict)| is_unaccepted(verdict)).map(|(run, _)| run)
     }
 
     /// Names such a run with a command that repeats it. It writes its scenario.
