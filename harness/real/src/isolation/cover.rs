@@ -228,7 +228,10 @@ impl Cover<'_> {
         for path in &self.request.passed {
             Saved::open(path)?.restore(&below(&root, path))?;
         }
-        move_to_root(&root).map(|()| devices)
+        let uncovered_proc = Saved::open("/proc")?;
+        move_to_root(&root)?;
+        // While any /proc is whole, the kernel lets a nested namespace mount one without our masks.
+        mount_memory(uncovered_proc.path()).map(|()| devices)
     }
 }
 

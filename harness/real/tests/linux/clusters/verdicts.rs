@@ -108,8 +108,9 @@ pub fn the_self_test_names_what_a_recipe_cannot_see() {
                 ],
             ),
             ("always-ok", 3, &["? with all nodes dead, 2 operations succeeded"]),
+            ("data-elsewhere", 0, &["= with all machines lost", "= with all syncs dropped"]),
             (
-                "data-elsewhere",
+                "data-passed-through",
                 3,
                 &["? with all machines lost", "? with all syncs dropped", "$HERE/elsewhere.log"],
             ),
