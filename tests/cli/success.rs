@@ -167,6 +167,7 @@ fn assert_cut_files_fail() {
 
 /// Each command passes once. It is then started with more work, and ended by a signal.
 #[cfg(unix)]
+#[allow(clippy::disallowed_methods, reason = "it waits for a real process")]
 fn assert_cut_and_stale_results_fail() {
     let project = Project::new("passive-standby", "", LOSS);
     // After the written fault, a sweep's own would not be covered.

@@ -74,8 +74,8 @@ fn a_line_may_have_250_000_keys() {
         let more = String::from_iter((2..keys).map(|key| format!(",\"k{key}\":1")));
         format!("{{\"id\":1,\"a\":{last}{more}}}\n")
     };
-    let told = compare(&line(COLUMNS_MAX, 1), &line(COLUMNS_MAX, 2), &[]).exits(0).stdout;
-    assert!(told.contains("`a` differs") && told.contains("covered 1,000 columns"), "{told}");
+    let told = compare(&line(COLUMNS_MAX, 1), &line(COLUMNS_MAX, 2), &[]).exits(3).stdout;
+    assert!(told.contains("`a` differs") && told.contains("were not checked"), "{told}");
     compare("id\n1\n", &line(COLUMNS_MAX + 1, 1), &[]).exits(2).complains("250000 columns or keys");
 }
 

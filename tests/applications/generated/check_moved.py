@@ -17,7 +17,7 @@ from pathlib import Path
 
 from case import toml
 
-KEEPER = Path(__file__).parents[1] / "processes/programs/keeper.py"
+ITEM_STORE = Path(__file__).parents[1] / "processes/programs/item_store.py"
 STYLES = ["files", "log", "rewrite", "replace", "inbox", "folders", "sqlite"]
 # Each is (SYNC, ANSWER).
 HABITS = [("yes", "last"), ("no", "last"), ("yes", "first")]
@@ -61,8 +61,8 @@ def sweep(aftermath, folder, design, place):
     machine = folder / "machine"
     for name in ["home", "project"]:
         write_data(machine / name / "data")
-    shutil.copy(KEEPER, machine / "project")
-    start = f'{PLACES[place]}; exec /usr/bin/python3 -S "$HERE/keeper.py"'
+    shutil.copy(ITEM_STORE, machine / "project")
+    start = f'{PLACES[place]}; exec /usr/bin/python3 -S "$HERE/item_store.py"'
     tables = {
         "": {"drain_within": "2s"},
         "[vars]": design,

@@ -8,7 +8,7 @@ use std::os::unix::fs::MetadataExt;
 use std::os::unix::net::UnixListener;
 use std::path::{Path, PathBuf};
 use std::process::Command;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 #[rustfmt::skip]
 const ORIGINALS: [&str; 12] = [
@@ -77,13 +77,13 @@ impl Machine {
         ran
     }
 
+    #[allow(clippy::disallowed_methods, reason = "it waits for a real process")]
     fn stays_unchanged_by_a_killed_sweep(&self) {
         let before = self.state();
         let mut sweep = self.command(&[SWEEP, &["--out", "killed"]].concat()).spawn().unwrap();
-        let deadline = Instant::now() + Duration::from_secs(120);
         let has_runs =
             || fs::read_dir(self.top.join("killed/runs/app/base")).is_ok_and(|it| it.count() > 1);
-        while !has_runs() && Instant::now() < deadline && sweep.try_wait().unwrap().is_none() {
+        while !has_runs() && sweep.try_wait().unwrap().is_none() {
             std::thread::sleep(Duration::from_millis(10));
         }
         sweep.kill().unwrap();

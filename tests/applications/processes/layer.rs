@@ -9,14 +9,14 @@ const STEP: &str = "{ step = 'answer POST / from c1', nth = 2 }";
 
 const OUTPUT: &str = "[outputs.items]\nhttp = 'http://api:8000/'\nkey = ['id']\nevery = '1s'";
 
-/// `keeper.py` with its data in the project. `top` and `end` are further lines of its scenario.
-fn keeper(style: &str, sync: &str, top: &str, end: &str) -> Project {
+/// `item_store.py` with its data in the project. `top` and `end` are further lines of its scenario.
+fn item_store(style: &str, sync: &str, top: &str, end: &str) -> Project {
     let project = Project::of_program(
-        "keeper.py",
+        "item_store.py",
         &format!(
             "{top}\ndrain_within = '2s'\n\
              vars = {{ STYLE = '{style}', SYNC = '{sync}', ANSWER = 'last' }}\n\
-             [[nodes]]\nrole = 'api'\nstart = 'DATA=$HERE/data exec python3 -S $HERE/keeper.py'\n\
+             [[nodes]]\nrole = 'api'\nstart = 'DATA=$HERE/data exec python3 -S $HERE/item_store.py'\n\
              [inputs.items]\nhttp = 'POST http://api:8000/'\ncount = 3\n{end}"
         ),
     );
@@ -41,8 +41,8 @@ fn run(project: &Project) -> Ran {
 #[ignore = "gate"]
 fn a_power_loss_takes_what_is_unsynced_and_leaves_what_the_machine_had() {
     for style in ["log", "inbox"] {
-        run(&keeper(style, "yes", &fault("power-loss"), OUTPUT)).exits(0);
-        let project = keeper(style, "no", &fault("power-loss"), OUTPUT);
+        run(&item_store(style, "yes", &fault("power-loss"), OUTPUT)).exits(0);
+        let project = item_store(style, "no", &fault("power-loss"), OUTPUT);
         run(&project).exits(1);
         let records = text_of(&project.folder.at("aftermath-out/records.jsonl"));
         assert!(records.contains("lost unsynced changes to $HERE/data/"), "{records}");
@@ -55,14 +55,14 @@ fn a_power_loss_takes_what_is_unsynced_and_leaves_what_the_machine_had() {
 #[ignore = "gate"]
 fn a_power_loss_in_real_time_does_the_same() {
     let top = format!("deterministic = false\n{}", fault("power-loss")).replace(STEP, "'1s'");
-    run(&keeper("inbox", "yes", &top, OUTPUT)).exits(0);
-    run(&keeper("inbox", "no", &top, OUTPUT)).exits(1);
+    run(&item_store("inbox", "yes", &top, OUTPUT)).exits(0);
+    run(&item_store("inbox", "no", &top, OUTPUT)).exits(1);
 }
 
 #[test]
 #[ignore = "gate"]
 fn the_loss_of_a_machine_takes_even_what_is_synced() {
-    run(&keeper("log", "yes", &fault("machine-loss"), OUTPUT)).exits(1);
+    run(&item_store("log", "yes", &fault("machine-loss"), OUTPUT)).exits(1);
 }
 
 #[test]
@@ -76,11 +76,11 @@ fn a_fault_that_cannot_reach_the_data_is_no_pass() {
         (&fault("storage-full"), OUTPUT, "writes to $HERE/data/log, which this fault"),
         (&passed, OUTPUT, "writes to $HERE/data/audit, which this fault"),
     ] {
-        let project = keeper("log", "no", top, end);
+        let project = item_store("log", "no", top, end);
         project.folder.write("data/audit", "");
         if top == passed {
             project.edit(
-                "keeper.py",
+                "item_store.py",
                 "DATA / \"log\", f",
                 "DATA / \"audit\", name, \"a\"); write(DATA / \"log\", f",
             );
@@ -97,7 +97,7 @@ fn a_power_loss_leaves_the_files_of_another_node_which_all_nodes_see() {
     let other = "[[nodes]]\nrole = 'b'\n\
         start = 'until grep -q items $HERE/data/log; do sleep .02; done; printf \"n\\nb\\n\" >$HERE/data/b.csv; exec sleep 999'\n\
         [outputs.of_b]\nfiles = '$HERE/data/b.csv'\nrows = [{ n = 'b' }]";
-    run(&keeper("log", "yes", &fault("power-loss"), &format!("{OUTPUT}\n{other}"))).exits(0);
+    run(&item_store("log", "yes", &fault("power-loss"), &format!("{OUTPUT}\n{other}"))).exits(0);
 }
 
 #[test]
@@ -108,7 +108,7 @@ fn no_other_host_makes_the_data_of_a_node_durable_by_naming_its_file() {
             "{OUTPUT}\n[[nodes]]\nrole = 'b'\nstart = 'cd $HERE/data; \
              until grep -q items log; do sleep .02; done; {script}; exec sleep 999'"
         );
-        let project = keeper("log", "no", &fault("power-loss"), &other);
+        let project = item_store("log", "no", &fault("power-loss"), &other);
         run(&project).exits(1);
         let lost = format!("{:?}", project.records().remove(0).history.unwrap().anomalies);
         assert!(lost.contains("items-1"), "{script}: {lost}");
@@ -118,12 +118,12 @@ fn no_other_host_makes_the_data_of_a_node_durable_by_naming_its_file() {
 #[test]
 #[ignore = "gate"]
 fn synced_files_survive_the_undone_rename_of_a_folder_of_the_machine() {
-    let project = keeper("files", "yes", &fault("power-loss"), OUTPUT);
+    let project = item_store("files", "yes", &fault("power-loss"), OUTPUT);
     fs::create_dir_all(project.folder.at("data/done/new")).unwrap();
     let rotate = r#"write(done / ("old" if (done / "old").exists() else "new") / name, name)
         if name == "items-2" and not (done / "old").exists():
             (done / "new").rename(done / "old")"#;
-    project.edit("keeper.py", r#"write(done / f"{name}.txt", name)"#, rotate);
+    project.edit("item_store.py", r#"write(done / f"{name}.txt", name)"#, rotate);
     run(&project).exits(0);
     let records = text_of(&project.folder.at("aftermath-out/records.jsonl"));
     assert!(records.contains("lost unsynced changes to $HERE/data/done/"), "{records}");
@@ -132,7 +132,7 @@ fn synced_files_survive_the_undone_rename_of_a_folder_of_the_machine() {
 #[test]
 #[ignore = "gate"]
 fn a_name_such_as_cache_does_not_excuse_data_that_a_fault_has_missed() {
-    let project = keeper("files", "no", &fault("storage-full"), OUTPUT);
+    let project = item_store("files", "no", &fault("storage-full"), OUTPUT);
     fs::create_dir(project.folder.at(".cache")).unwrap();
     project.edit("app.toml", "DATA=$HERE/data", "DATA=$HERE/.cache");
     let printed = run(&project).exits(3).unwrapped();
@@ -145,7 +145,7 @@ fn files_beside_the_code_are_discovered_under_their_own_paths() {
     for (style, place) in
         [("files", "$HERE/data/done/items-*.txt"), ("sqlite", "$HERE/data/items.db")]
     {
-        let project = keeper(style, "no", "", "");
+        let project = item_store(style, "no", "", "");
         let sweep = ["sweep", "app.toml", "--faults", "power-loss", "--fail-fast", "--all"];
         let printed = project.aftermath(&sweep).exits(1).unwrapped();
         assert!(printed.contains(place) && !printed.contains("cover-of"), "{printed}");
