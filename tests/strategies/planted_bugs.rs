@@ -80,7 +80,10 @@ fn honest_code_passes_in_the_same_situations() {
             .collect();
         // What a strategy does not claim, honest code need not do.
         let passes = |status| matches!(status, Status::Held | Status::NotCovered);
-        let passed = outcome.cases.iter().all(|case| passes(case.status));
+        // Its case still fails if it then loses data, because the scenario does not accept that.
+        let has_only_such_loss = records.iter().any(|record| record.has_loss_to_accept())
+            && records.iter().all(|record| passes(record.status));
+        let passed = has_only_such_loss || outcome.cases.iter().all(|case| passes(case.status));
         assert!(passed, "{}:\n{}", bug.name, why.join("\n"));
         assert!(!records.is_empty() && records.iter().all(|record| record.run.planted.is_none()));
     }

@@ -53,14 +53,6 @@ fn a_power_loss_takes_what_is_unsynced_and_leaves_what_the_machine_had() {
 
 #[test]
 #[ignore = "gate"]
-fn a_power_loss_in_real_time_does_the_same() {
-    let top = format!("deterministic = false\n{}", fault("power-loss")).replace(STEP, "'1s'");
-    run(&item_store("inbox", "yes", &top, OUTPUT)).exits(0);
-    run(&item_store("inbox", "no", &top, OUTPUT)).exits(1);
-}
-
-#[test]
-#[ignore = "gate"]
 fn the_loss_of_a_machine_takes_even_what_is_synced() {
     run(&item_store("log", "yes", &fault("machine-loss"), OUTPUT)).exits(1);
 }
@@ -102,21 +94,6 @@ fn a_power_loss_leaves_the_files_of_another_node_which_all_nodes_see() {
 
 #[test]
 #[ignore = "gate"]
-fn no_other_host_makes_the_data_of_a_node_durable_by_naming_its_file() {
-    for script in ["ln log copy", "mv log old; mv old log"] {
-        let other = format!(
-            "{OUTPUT}\n[[nodes]]\nrole = 'b'\nstart = 'cd $HERE/data; \
-             until grep -q items log; do sleep .02; done; {script}; exec sleep 999'"
-        );
-        let project = item_store("log", "no", &fault("power-loss"), &other);
-        run(&project).exits(1);
-        let lost = format!("{:?}", project.records().remove(0).history.unwrap().anomalies);
-        assert!(lost.contains("items-1"), "{script}: {lost}");
-    }
-}
-
-#[test]
-#[ignore = "gate"]
 fn synced_files_survive_the_undone_rename_of_a_folder_of_the_machine() {
     let project = item_store("files", "yes", &fault("power-loss"), OUTPUT);
     fs::create_dir_all(project.folder.at("data/done/new")).unwrap();
@@ -149,5 +126,32 @@ fn files_beside_the_code_are_discovered_under_their_own_paths() {
         let sweep = ["sweep", "app.toml", "--faults", "power-loss", "--fail-fast", "--all"];
         let printed = project.aftermath(&sweep).exits(1).unwrapped();
         assert!(printed.contains(place) && !printed.contains("cover-of"), "{printed}");
+    }
+}
+
+mod wide {
+    use super::*;
+
+    #[test]
+    #[ignore = "wide"]
+    fn a_power_loss_in_real_time_takes_only_what_is_unsynced() {
+        let top = format!("deterministic = false\n{}", fault("power-loss")).replace(STEP, "'1s'");
+        run(&item_store("inbox", "yes", &top, OUTPUT)).exits(0);
+        run(&item_store("inbox", "no", &top, OUTPUT)).exits(1);
+    }
+
+    #[test]
+    #[ignore = "wide"]
+    fn no_other_host_makes_the_data_of_a_node_durable_by_naming_its_file() {
+        for script in ["ln log copy", "mv log old; mv old log"] {
+            let other = format!(
+                "{OUTPUT}\n[[nodes]]\nrole = 'b'\nstart = 'cd $HERE/data; \
+             until grep -q items log; do sleep .02; done; {script}; exec sleep 999'"
+            );
+            let project = item_store("log", "no", &fault("power-loss"), &other);
+            run(&project).exits(1);
+            let lost = format!("{:?}", project.records().remove(0).history.unwrap().anomalies);
+            assert!(lost.contains("items-1"), "{script}: {lost}");
+        }
     }
 }
