@@ -9,6 +9,7 @@ import os
 import shutil
 import statistics
 import subprocess
+import sys
 import time
 from collections import defaultdict
 from pathlib import Path
@@ -57,7 +58,7 @@ def django_shop():
     """Writes a scenario that runs the shop of the Compose example from packages."""
     shop = EXAMPLES / "compose"
     python = OUT.parent / "django/bin/python"
-    subprocess.run(["/usr/bin/python3", "-m", "venv", python.parents[1]], check=True)
+    subprocess.run([sys.executable, "-m", "venv", python.parents[1]], check=True)
     install = [python, "-m", "pip", "install", "--quiet", "packaging", "-r", shop / "requirements.txt"]
     subprocess.run(install, check=True)
     by_hand = (shop / "by-hand.toml.in").read_text()
