@@ -19,7 +19,9 @@ fn a_column_that_differs_must_be_compared_or_ignored() {
     assert_exits(EXPECTED, observed, "--value amount", 1);
     assert_exits(EXPECTED, observed, "--ignore amount,offset", 0);
     assert_exits(EXPECTED, observed, "--ignore *", 0);
-    compare(EXPECTED, observed, &[]).exits(3);
+    let unclaimed = compare(EXPECTED, observed, &[]).exits(3).unwrapped();
+    assert!(unclaimed.contains("inconclusive: the columns `amount`, `offset`"), "{unclaimed}");
+    assert!(!unclaimed.contains("exactly once"), "{unclaimed}");
     assert_exits(EXPECTED, EXPECTED, "", 0);
 }
 

@@ -55,8 +55,9 @@ fn two_pipes_may_be_filled_one_after_the_other() {
     let mut shell = crate::support::command("sh");
     let script = "mkfifo 1 2; (cat due >1; cat came >2) & \"$0\" compare 1 2";
     shell.current_dir(scratch.path()).args(["-c", script, crate::support::PROGRAM]);
-    let told = crate::support::finish(shell).exits(3).stdout;
-    assert!(told.contains("exactly once") && told.contains("columns `a`, `b` differ"), "{told}");
+    let told = crate::support::finish(shell).exits(3).unwrapped();
+    assert!(told.contains("30,000 30,000 0 0 0 0 0"), "{told}");
+    assert!(told.contains("showed no guarantee") && told.contains("`a`, `b` differ"), "{told}");
 }
 
 #[test]

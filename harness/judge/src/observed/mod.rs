@@ -27,6 +27,7 @@ use crate::record::{Measurements, RunDescription, build};
 use crate::signature::broken_properties;
 use crate::status::{Evidence, Findings};
 use aftermath_record::difference::{Difference, ONLY_IDS};
+use aftermath_record::evidence::Unproven;
 use aftermath_record::record::{
     Claimed, Counts, Guarantee, OBSERVED, Record, Status, ValueClass, Witness,
 };
@@ -46,8 +47,6 @@ pub struct Comparison {
     pub record: Record,
     /// How many expected outputs have duplicates.
     pub duplicated: u64,
-    /// Whether a column that is neither compared nor ignored differs, or could not be checked.
-    has_doubtful_columns: bool,
     differences: Differences,
 }
 
@@ -56,12 +55,7 @@ impl Comparison {
     pub fn standing(&self) -> Standing {
         let Record { status, observed, .. } = &self.record;
         match status {
-            Status::NotCovered
-                if observed.gap || observed.duplicates || observed.value != ValueClass::Same =>
-            {
-                Standing::Broken
-            }
-            Status::NotCovered if self.has_doubtful_columns => Standing::Inconclusive,
+            Status::NotCovered if shows_a_difference(observed) => Standing::Broken,
             Status::NotCovered => Standing::Held,
             status => (*status).into(),
         }
@@ -142,10 +136,6 @@ pub fn compare(request: &Request, claim: Option<Guarantee>) -> Result<Comparison
     let Summary { counts, duplicated, witnesses } = summary;
     let (mut findings, witnesses) = findings(&counts, witnesses, claim);
     findings.evidence.undecided.clone_from(&doubts);
-    // Only an inconclusive record has these among its reasons.
-    if claim.is_none() || !findings.broken_claims.is_empty() {
-        warnings.extend(doubts.iter().map(|doubt| format!("{}.", capital(doubt))));
-    }
     let description = RunDescription {
         scenario: "compare".to_string(),
         case: listing::name(&request.expected.display().to_string()),
@@ -161,8 +151,19 @@ pub fn compare(request: &Request, claim: Option<Guarantee>) -> Result<Comparison
         twin_hash: expected.hash,
         ..Measurements::default()
     };
-    let record = build(description, measured, findings);
-    Ok(Comparison { record, duplicated, has_doubtful_columns: !doubts.is_empty(), differences })
+    let mut record = build(description, measured, findings);
+    if record.status == Status::Broken || claim.is_none() && shows_a_difference(&record.observed) {
+        record.warnings.extend(doubts.iter().map(|doubt| format!("{}.", capital(doubt))));
+    } else if claim.is_none() && !doubts.is_empty() {
+        // No claim is in doubt, but the result would say that the outputs are the same.
+        (record.status, record.reasons) = (Status::Inconclusive, doubts);
+        record.unproven = Some(Unproven::Undecided);
+    }
+    Ok(Comparison { record, duplicated, differences })
+}
+
+fn shows_a_difference(observed: &Guarantee) -> bool {
+    observed.gap || observed.duplicates || observed.value != ValueClass::Same
 }
 
 struct Summary {
