@@ -59,6 +59,15 @@ fn the_loss_of_a_machine_takes_even_what_is_synced() {
 
 #[test]
 #[ignore = "gate"]
+fn runs_that_leave_rows_to_each_other_are_no_pass() {
+    let top = format!("pass_through = ['data']\n{}", fault("process-crash"));
+    let project = item_store("log", "yes", &top, OUTPUT);
+    let printed = run(&project).exits(3).unwrapped();
+    assert!(printed.contains("`pass_through` lets runs leave data to each other"), "{printed}");
+}
+
+#[test]
+#[ignore = "gate"]
 fn a_fault_that_cannot_reach_the_data_is_no_pass() {
     let other_writer =
         format!("{OUTPUT}\n[[nodes]]\nrole = 'b'\nstart = 'exec sleep 999 >>$HERE/data/log'");

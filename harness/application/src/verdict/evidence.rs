@@ -5,7 +5,7 @@ use crate::compare::given_up;
 use crate::expect::expectation::ExpectedOutputs;
 use crate::expect::places::dropping_line;
 use crate::rows::wording;
-use aftermath_core::application::{Output, RefusedKey};
+use aftermath_core::application::{Output, RefusedKey, counted};
 use aftermath_core::cluster::ClusterSpec;
 use aftermath_core::points::{Action, FileChange, Point};
 use aftermath_core::workload::{LongOutage, Recorded};
@@ -28,6 +28,38 @@ pub fn held_work(run: &Recorded, expectation: &ExpectedOutputs) -> Vec<(u64, Str
     };
     let distinct = work.iter().filter(|(what, _)| !is_part(what));
     distinct.map(|(what, count)| (*count, wording::held(*count, what))).collect()
+}
+
+/// A doubt if runs leave rows to each other in a path that is passed through. A reference run that lacks
+/// what a fault has destroyed would make that loss look right.
+pub fn carried_state(
+    spec: &ClusterSpec,
+    outputs: &[Output],
+    run: &Recorded,
+    expectation: &ExpectedOutputs,
+) -> Option<String> {
+    if spec.pass_through.is_empty() {
+        return None;
+    }
+    let differs = |number: &usize| {
+        let [own, plain, shifted] = [run, &*expectation.plain, &*expectation.shifted].map(|run| {
+            run.application.outputs.get(*number).map_or(&[][..], |log| log.initial_rows())
+        });
+        // The runs have different seeds, so generated values differ anyway.
+        let compared = |rows| {
+            let view = expectation.shape.views.get(*number)?.as_ref().ok()?;
+            Some(counted(view.reduce(rows)))
+        };
+        [plain, shifted]
+            .into_iter()
+            .any(|it| it.len() != own.len() || compared(it) != compared(own))
+    };
+    let output = &outputs[(0..outputs.len()).find(differs)?];
+    Some(format!(
+        "{} has other rows before the load than in a reference run, because `pass_through` lets runs \
+         leave data to each other; remove its path there",
+        output.name
+    ))
 }
 
 /// Whether rows may still have been on their way when the run ended.

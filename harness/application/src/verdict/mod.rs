@@ -109,6 +109,9 @@ fn record_as_it_is(judged: &ApplicationRun, id: RunId) -> Record {
         }
         Ok((_, expectation)) => {
             let mut evidence = evidence::collect(spec, recorded, expectation);
+            let carried =
+                evidence::carried_state(spec, &application.outputs, recorded, expectation);
+            evidence.reference_problem = carried.or(evidence.reference_problem);
             let is_pending = evidence::is_pending(recorded, expectation);
             let references = &|variation: &ReferenceVariation| {
                 tracing::debug!(target: "aftermath", "asks for the reference run {variation:?}");

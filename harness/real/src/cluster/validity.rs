@@ -157,6 +157,10 @@ pub fn rely_on_disk(run: &Run, node: &Node, reach: Reach) {
                 "{name} writes to {file}, which no fault of its disk reaches; write its folder in \
                  `volumes` without a source, or leave this fault out"
             ),
+            None if !run.spec.pass_through.is_empty() => format!(
+                "{name} writes to {file}, which this fault of its disk does not reach; take it out \
+                 of `pass_through` if it is there, or point the program at $DIR"
+            ),
             None => format!(
                 "{name} writes to {file}, which this fault of its disk does not reach; point the \
                  program at $DIR, or list that folder in `private`"
