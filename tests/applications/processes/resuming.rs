@@ -88,6 +88,16 @@ fn a_sweep_that_a_clock_has_cut_fails_and_one_with_a_limit_passes() {
         || text_of(&project.folder.at("aftermath-out/junit.xml")).contains("<failure");
     project.aftermath(&[&correct[..], &["--limit", "1"]].concat()).exits(0);
     assert!(!junit_fails());
+    let strict = |parts: &[&str]| {
+        project.aftermath(&[&["report", "--strict", "--out", "merged"], parts].concat())
+    };
+    strict(&["aftermath-out"]).exits(0);
+    for (shard, out) in [("1/2", "one"), ("2/2", "two")] {
+        let options = ["--limit", "2", "--step", "POST", "--shard", shard, "--out", out];
+        project.aftermath(&[&correct[..], &options].concat()).exits(0);
+    }
+    strict(&["one"]).exits(3);
+    strict(&["one", "two"]).exits(0);
     project.aftermath(&[&correct[..], &["--time-limit", "1ms"]].concat()).exits(3);
     assert!(junit_fails());
 }

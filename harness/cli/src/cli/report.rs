@@ -55,14 +55,14 @@ fn write_report(files: &[PathBuf], args: &ReportArgs) -> Result<Exit, UsageError
     });
     let mut summary = summary.map_err(wrong)?;
     args.axes.apply(&mut summary.report);
-    summary.report.requires_all_runs = args.strict;
+    summary.report.requires_all_runs = args.strict && summary.report.lacks_asked_runs();
     // Only a command that did not finish leaves its records in the folders of its runs alone.
     if files.iter().any(|file| is_of_one_run(file)) {
         let decision = decide(Completeness::Unfinished, summary.report.standings());
         summary.report.own_decision = Some(decision);
     }
     // The other folders may have the runs that one of them lacks.
-    let lacks_runs = files.len() == 1 || summary.report.lacks_runs();
+    let lacks_runs = files.len() == 1 || summary.report.lacks_asked_runs();
     let mut failures = files.iter().filter_map(|file| write::stored_failure(folder_of(file)));
     if summary.report.decide().is_ok()
         && let Some(why) = failures.find(|why| *why != NoPass::Cut || lacks_runs)

@@ -187,6 +187,9 @@ pub struct SweepPlan {
     /// The number of planned places that get no run, because another run stands for them.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub shared: u64,
+    /// The number of planned runs that `--limit` leaves out, in all shards together.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub beyond_limit: u64,
     /// Whether the sweep had `--second`.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub has_second_faults: bool,

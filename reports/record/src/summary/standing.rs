@@ -29,11 +29,22 @@ impl Report {
 
     /// Whether runs are known to be missing.
     pub fn lacks_runs(&self) -> bool {
+        self.lacks_runs_if(|row| row.lacks_runs)
+    }
+
+    /// The same without the runs that an option such as `--limit` or `--step` leaves out of a sweep.
+    pub fn lacks_asked_runs(&self) -> bool {
+        self.lacks_runs_if(|row| {
+            row.step_table().map_or(row.lacks_runs, |it| it.lacks_asked_runs())
+        })
+    }
+
+    fn lacks_runs_if(&self, is_incomplete: impl Fn(&Row) -> bool) -> bool {
         let has_no_row = |case: &CaseResult| {
             case.runs.values().any(|runs| *runs > 0) && !self.rows.iter().any(|row| row.is_of(case))
         };
         self.planned.is_some_and(|planned| planned > self.runs)
-            || self.rows.iter().any(|row| row.lacks_runs)
+            || self.rows.iter().any(is_incomplete)
             || self.cases.iter().any(has_no_row)
     }
 

@@ -78,6 +78,8 @@ pub struct StepTable<'a> {
     pub has_second_faults: bool,
     /// The number of planned places that get no run of their own.
     pub shared: u64,
+    /// The number of planned runs that `--limit` leaves out.
+    pub beyond_limit: u64,
     /// Whether the first run of a seed is missing, so that it is unknown what else is.
     pub lacks_plan: bool,
     /// The number of timers for whose steps no run has been planned yet.
@@ -179,6 +181,11 @@ impl<'a> StepTable<'a> {
             || self.unsurveyed_timers > 0
             || self.missing_runs() > 0
             || self.untried_cells() > 0
+    }
+
+    /// Whether runs are missing that the options of the sweep ask for.
+    pub fn lacks_asked_runs(&self) -> bool {
+        self.lacks_plan || self.unsurveyed_timers > 0 || self.missing_runs() > self.beyond_limit
     }
 
     /// Whether second faults or only `restart-error` were asked for, and no second fault has followed. A

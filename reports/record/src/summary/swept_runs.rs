@@ -126,6 +126,7 @@ impl SweptRuns {
             missed_recoveries: self.missed_recoveries,
             has_second_faults: plans.iter().any(|plan| plan.has_second_faults),
             shared: plans.iter().map(|plan| plan.shared).fold(0, u64::saturating_add),
+            beyond_limit: plans.iter().map(|plan| plan.beyond_limit).fold(0, u64::saturating_add),
             lacks_plan: self.seeds.iter().any(|seed| !self.first_runs.contains_key(seed)),
             unsurveyed_timers: plans
                 .iter()

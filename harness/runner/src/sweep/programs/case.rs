@@ -6,6 +6,7 @@ use super::injection::Injection;
 use super::plan::CaseSweepPlan;
 use super::recovery::RecoveryRun;
 use super::settings::CaseSweepSettings;
+use super::share::within_limit;
 use super::start::SharedStart;
 use super::survey::ObservedRun;
 use crate::explore::cluster_search::aimed_cluster;
@@ -180,7 +181,9 @@ impl<'a> CaseSweep<'a> {
             plan.add_unsurveyed(&timer.steps);
         }
         self.observe(&survey.first_run, |observed| plan.finish(observed, &self.settings.scope));
-        let CaseSweepSettings { first_kinds, second_kinds, .. } = &self.settings;
+        let CaseSweepSettings { first_kinds, second_kinds, limit, .. } = &self.settings;
+        let asked = within_limit(&plan.trials, *limit).len();
+        plan.table.beyond_limit = (plan.trials.len() - asked) as u64;
         // The pairs of `restart-error` are made in any sweep, and do not count as those of `--second`.
         plan.table.has_second_faults =
             first_kinds.iter().any(|kind| *kind != SweptFaultKind::RestartError);

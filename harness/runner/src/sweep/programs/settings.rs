@@ -56,6 +56,7 @@ pub struct CaseSweepSettings {
     /// The kinds of the first and of the second of two faults; both are empty for single faults.
     pub first_kinds: BTreeSet<SweptFaultKind>,
     pub second_kinds: BTreeSet<SweptFaultKind>,
+    pub limit: Option<usize>,
     pub skip_start: SkipStart,
     pub audit_ppm: u32,
 }
@@ -109,6 +110,7 @@ impl CaseSweepSettings {
             pause_ns: options.pause_ns,
             first_kinds,
             second_kinds,
+            limit: options.limit,
             skip_start: options.skip_start,
             audit_ppm: options.audit_ppm,
         })

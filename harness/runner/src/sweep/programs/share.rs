@@ -50,16 +50,22 @@ fn is_settled(index: usize, plan: &CaseSweepPlan, options: &ProgramSweepOptions)
     index < plan.early_trials && options.limit.is_none() && options.shard.1 == 1
 }
 
-pub fn single_runs(plan: &CaseSweepPlan, options: &ProgramSweepOptions) -> SingleRuns {
-    let faults = &plan.trials;
+/// The indices of the trials that `--limit` leaves, in all shards together.
+pub fn within_limit(faults: &[SweptFault], limit: Option<usize>) -> Vec<usize> {
     let mut chosen = Vec::from_iter(0..faults.len());
     chosen.sort_by_key(|index| faults[*index].rank);
     let mut counts = BTreeMap::new();
     chosen.retain(|index| {
         let count = counts.entry(faults[*index].kind).or_insert(0);
         *count += 1;
-        options.limit.is_none_or(|limit| *count <= limit)
+        limit.is_none_or(|limit| *count <= limit)
     });
+    chosen
+}
+
+pub fn single_runs(plan: &CaseSweepPlan, options: &ProgramSweepOptions) -> SingleRuns {
+    let faults = &plan.trials;
+    let mut chosen = within_limit(faults, options.limit);
     // Under a limit, a run at a timer may yet take the place of any run but the first of a step.
     let is_certain = |index: usize| options.limit.is_none() || faults[index].rank == 0;
     let is_first = |index: usize| {

@@ -229,6 +229,7 @@ fn program_steps() -> ProgramSteps {
             steps: vec![step],
             not_tried: vec![text()],
             shared: 1,
+            beyond_limit: 1,
             has_second_faults: true,
             unsurveyed_timers: 1,
             has_failed_survey: true,
