@@ -106,6 +106,7 @@ fn a_run_that_needs_a_private_file_is_sent_without_its_evidence_and_can_be_suppl
     let (printed, archive) = sender.archive(&[]);
     assert_has_only(&archive, &[]);
     assert!(printed.contains("NO logs") && printed.contains("--use .=FOLDER"), "{printed}");
+    assert!(printed.contains("--use elsewhere.txt=PATH"), "{printed}");
     assert!(!archive.contains("finding/disks"));
 
     let replay = ["replay", "f.tar.gz", "--trust"];
@@ -118,4 +119,7 @@ fn a_run_that_needs_a_private_file_is_sent_without_its_evidence_and_can_be_suppl
 
     sender.project.folder.write("mine.csv", "mail\nbob@example.com\n");
     sender.aftermath(&[&replay[..], &["--use", "customers.csv=mine.csv"]].concat()).exits(1);
+
+    fs::remove_file(sender.project.folder.at("elsewhere.txt")).unwrap();
+    sender.project.aftermath(&replay).exits(2).complains("elsewhere.txt");
 }

@@ -92,8 +92,15 @@ fn summary(packed: &Packed, archive: &Path, keeps_secrets: bool) -> String {
     let kilobytes = archive.metadata().map_or(0, |file| file.len().div_ceil(1_000));
     let mut text = format!("written: {} ({kilobytes} kB)\n", archive.display());
     text.extend(record.reasons.first().map(|reason| format!("  {reason}\n")));
+    let is_installed = |file: &&PathBuf| {
+        let mut folders = manifest.tools.iter().flat_map(|tools| [&tools.path, &tools.real_path]);
+        folders.any(|folder| file.starts_with(folder))
+    };
+    let others = manifest.other_files.iter().filter(|file| !packed.omissions.contains_key(*file));
+    let others: Vec<&PathBuf> = others.filter(|file| !is_installed(file)).collect();
     let is_needed = manifest.left_out.is_needed;
-    let source = if is_needed { "the archive and your files" } else { "the archive's own files" };
+    let is_whole = !is_needed && others.is_empty();
+    let source = if is_whole { "the archive's own files" } else { "the archive and your files" };
     let trace = if record.trace_hash == packed.original_hash { "the same" } else { "another" };
     text += &format!(
         "  {} from {source}, with {trace} trace hash {}.\n",
@@ -122,12 +129,6 @@ fn summary(packed: &Packed, archive: &Path, keeps_secrets: bool) -> String {
     );
 
     let tools = manifest.tools.iter().map(|tools| manifest.shown(&tools.path));
-    let is_installed = |file: &&PathBuf| {
-        let mut folders = manifest.tools.iter().flat_map(|tools| [&tools.path, &tools.real_path]);
-        folders.any(|folder| file.starts_with(folder))
-    };
-    let others = manifest.other_files.iter().filter(|file| !packed.omissions.contains_key(*file));
-    let others: Vec<&PathBuf> = others.filter(|file| !is_installed(file)).collect();
     let named = others.iter().take(OTHER_FILES_MAX).map(|file| manifest.shown(file));
     let mut left_out: Vec<String> = tools.chain(named).collect();
     if others.len() > OTHER_FILES_MAX {
@@ -160,8 +161,10 @@ fn omissions(Packed { manifest, omissions, .. }: &Packed, archive: &Path) -> Str
     }
     // The sender can give these paths to --share as they stand.
     let current = std::env::current_dir().unwrap_or_default();
+    let (own, outside): (Vec<_>, Vec<_>) =
+        omissions.iter().partition(|(file, _)| file.starts_with(&manifest.surroundings.here));
     let files = |why: Omission| {
-        let files = omissions.iter().filter(|(_, own)| **own == why).map(|(file, _)| file);
+        let files = own.iter().filter(|(_, own)| **own == why).map(|(file, _)| file);
         Vec::from_iter(
             files.map(|it| it.strip_prefix(&current).unwrap_or(it).display().to_string()),
         )
@@ -177,16 +180,25 @@ fn omissions(Packed { manifest, omissions, .. }: &Packed, archive: &Path) -> Str
         &files(Omission::PrivateKey),
     );
     text += &section("files that are too large", &files(Omission::TooLarge));
+    text += &section(
+        "files outside the scenario's folder (with --share PATH, the logs and disks may show what \
+         one contains)",
+        &Vec::from_iter(outside.iter().map(|(file, _)| file.display().to_string())),
+    );
     text += &section("variables (--share '$NAME' copies one)", &variables);
     if !manifest.left_out.is_needed {
         return text
             + "The violation repeats without them. A replay takes a file with --use NAME=PATH.\n";
     }
+    let folder = (!own.is_empty()).then(|| " --use .=FOLDER".to_string());
+    let names = outside.iter().take(OTHER_FILES_MAX).filter_map(|(file, _)| file.file_name());
+    let files = names.map(|name| format!(" --use {}=PATH", quote(&name.to_string_lossy())));
     text + &format!(
         "The run needs some of them, so the archive has NO logs, history or disks, which\n\
          could show their contents. Share what you can. The receiver must set the\n\
-         variables, and name a folder that has the files:\n  aftermath replay {} --use .=FOLDER\n",
-        quote(&archive.file_name().unwrap_or_default().to_string_lossy())
+         variables, and say where the files are:\n  aftermath replay {}{}\n",
+        quote(&archive.file_name().unwrap_or_default().to_string_lossy()),
+        String::from_iter(folder.into_iter().chain(files))
     )
 }
 

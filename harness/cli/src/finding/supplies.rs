@@ -57,6 +57,11 @@ impl Supplies {
             !left_out.variables.is_empty() || !left_out.files.iter().all(|it| is_program(it));
         let lacking = own.into_iter().filter(|own| !supplies.files.contains_key(*own));
         supplies.missing = lacking.map(|own| manifest.shown(&here.join(own))).collect();
+        // A file elsewhere is read at the sender's path, unless a replacement stands for it.
+        if supplies.other_replacements.is_empty() {
+            let absent = left_out.files.iter().filter(|it| !it.starts_with(here) && !it.exists());
+            supplies.missing.extend(absent.map(|file| manifest.shown(file)));
+        }
         for name in &left_out.variables {
             match std::env::var(name) {
                 Ok(value) => _ = supplies.variables.insert(name.clone(), value),
