@@ -34,6 +34,14 @@ fn naming_one_value_does_not_hide_the_other_columns() {
 }
 
 #[test]
+fn the_default_value_can_be_ignored_by_name_only() {
+    let (expected, observed) = ("id,value\n1,5\n", "id,value\n1,6\n");
+    assert_exits(expected, observed, "--ignore *", 1);
+    let told = assert_exits(expected, observed, "--ignore value", 0);
+    assert!(told.contains("held for the ids only"), "{told}");
+}
+
+#[test]
 fn a_column_that_is_missing_differs_and_an_added_one_does_not() {
     assert_exits(EXPECTED, "id,offset\n1,70\n2,71\n", "", 3);
     assert_exits(EXPECTED, "ID,AMOUNT,OFFSET,PARTITION\n1,5,70,0\n2,8,71,3\n", "", 0);

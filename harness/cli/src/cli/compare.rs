@@ -46,7 +46,10 @@ pub fn compare(args: &CompareArgs) -> Result<Exit, UsageError> {
         },
     );
     if args.claims.is_none() && all.standing() == Standing::Broken {
-        complain("failed: the outputs differ; to allow losses or duplicates, name a --guarantee\n");
+        let can_allow = record.counts.wrong + record.counts.unexpected == 0;
+        let advice =
+            if can_allow { "; to allow losses or duplicates, name a --guarantee" } else { "" };
+        complain(&format!("failed: the outputs differ{advice}\n"));
     }
     Ok(output.exit(decide(Completeness::Whole, [all.standing()]).into()))
 }

@@ -61,7 +61,7 @@ impl<'a> Request<'a> {
     /// The columns of one side that must be readable.
     pub(super) fn asked(&self, side: usize) -> Vec<String> {
         let named = self.id.iter().chain(self.value).map(String::as_str).chain(self.time);
-        let all = named.chain(self.value.is_empty().then_some("value"));
+        let all = named.chain(self.has_default_value().then_some("value"));
         all.map(|name| sides(name)[side].to_string()).collect()
     }
 
@@ -83,11 +83,12 @@ impl<'a> Request<'a> {
         expected: Option<&Table>,
         observed: Option<&Table>,
     ) -> Result<[Columns; 2], Diagnostic> {
+        let with_default = expected.filter(|_| self.has_default_value());
         let has_value =
-            !self.value.is_empty() || expected.is_some_and(|table| table.head.has_exactly("value"));
+            !self.value.is_empty() || with_default.is_some_and(|it| it.head.has_exactly("value"));
         // JSON may have the key in a later row.
         let may_have_value =
-            has_value || expected.is_some_and(|table| table.head.separator.is_none());
+            has_value || with_default.is_some_and(|table| table.head.separator.is_none());
         let default = Vec::from_iter(may_have_value.then(|| "value".to_string()));
         let value = if self.value.is_empty() { &default[..] } else { self.value };
         let time = self.time.unwrap_or("time");
@@ -116,7 +117,7 @@ impl<'a> Request<'a> {
                 time: column("--time", time, needs_time),
                 others: others.clone(),
                 lists_later_columns: side == 0 && !self.ignores_all(),
-                lacks_value: side == 0 && !may_have_value,
+                lacks_value: side == 0 && !may_have_value && self.has_default_value(),
             }
         });
         for (columns, table) in all.iter().zip([expected, observed]) {
@@ -124,6 +125,11 @@ impl<'a> Request<'a> {
             table.map(|table| columns.check(table, values)).transpose()?;
         }
         Ok(all)
+    }
+
+    /// Whether the column `value` is compared without being named.
+    pub(super) fn has_default_value(&self) -> bool {
+        self.value.is_empty() && !self.ignore.iter().any(|name| name.eq_ignore_ascii_case("value"))
     }
 
     fn ignores_all(&self) -> bool {

@@ -119,9 +119,8 @@ pub fn compare(request: &Request, claim: Option<Guarantee>) -> Result<Comparison
     drop(others);
     let mut warnings = Vec::new();
     if only_ids {
-        warnings.push(format!(
-            "{ONLY_IDS}, since there is no column `value`; name others with --value."
-        ));
+        let why = if request.has_default_value() { "there is no column" } else { "you ignore" };
+        warnings.push(format!("{ONLY_IDS}, since {why} `value`; name others with --value."));
     }
     warnings.extend(expected.titles.or(observed.titles));
     warnings.extend(expected.notes.into_iter().chain(observed.notes));

@@ -83,4 +83,4 @@ Examples:
 
 Exit codes: 0 the guarantee held, or without one the outputs are the same; 1 broken; 2 wrong
 usage, an error in a file, or a write error; 3 inconclusive: a column differs that is neither
-compared nor ignored, or OBSERVED is empty.";
+compared nor ignored, or OBSERVED is empty and the guarantee allows that.";
