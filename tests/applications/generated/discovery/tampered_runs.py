@@ -129,4 +129,5 @@ def with_tool_and_crash(original: Scenario, tool_folder: str) -> Scenario:
     )
     target = {"node": node.get("role", "n") + "1"}
     crash = {"process-crash": target, "at": f"{CRASH_SECONDS}s", "for": f"{DOWN_SECONDS}s"}
-    return scenario | {"fault": [crash]}
+    passed = [*scenario.get("pass_through", []), tool_folder]
+    return scenario | {"fault": [crash], "pass_through": passed}

@@ -1,7 +1,7 @@
 """The tampering tool. It runs beside the application, and follows `plan.json`.
 
 It dumps all places before the inputs and after the last one, and then does the damage of its seed.
-Its files are in its own folder, which is outside the nodes' folders and `$RUN`:
+Its files are in its own folder, which the scenario passes through:
 
     started-SEED.json   the time of the node's last start
     before-SEED.json    the first dump, which must outlast the restart of the node
