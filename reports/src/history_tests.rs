@@ -184,7 +184,7 @@ fn a_mixed_report_shows_both_kinds_of_run() {
         assert_has(&markdown::render(&report), &["### 1 broken run\n", "add(61) → ok"]);
         let names: Vec<_> =
             figures::figures(&report).into_iter().map(|figure| figure.name).collect();
-        let streams = ["outcome", "tradeoff", "phases", "told-run", "told-run-2"];
+        let streams = ["outcome", "tradeoff", "phases", "run-diagram", "run-diagram-2"];
         assert_eq!(names, [&streams[..], &["downtime", "history", "witness"]].concat());
         let lines = csv(&report);
         assert_eq!((&*lines[0]["stale_total"], &*lines[3]["stale_total"]), ("", "0"));

@@ -29,18 +29,9 @@ pub mod write;
 
 use aftermath_canvas::{font, paint, scene};
 
-// The paths under which programs for earlier releases import them.
-#[doc(hidden)]
-pub use aftermath_record::{
-    coverage, evidence, files, frontier, harm, history, load, measure, outcome, overview, quantity,
-    record, row, setting, summary, system, timeline, timeline as story, words,
-};
-#[doc(hidden)]
-pub use aftermath_terminal::{explain, grid, history_summary, steps, systems, table};
-
-// `sample` is a file of aftermath-record, and imports this module from the top of its crate.
+// `sample` is a file of aftermath-record, and imports these modules from the top of its crate.
 #[cfg(test)]
-use aftermath_record::format;
+use aftermath_record::{format, summary, words};
 
 #[cfg(test)]
 mod application_tests;

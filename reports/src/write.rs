@@ -16,27 +16,17 @@ use aftermath_record::summary::Report;
 use aftermath_terminal::systems::Systems;
 use std::fs;
 use std::io::{self, Read, Write};
-#[cfg(unix)]
-use std::os::unix::fs::symlink;
 use std::path::{Path, PathBuf};
 
 /// Files of a folder that are made and not written yet, by name.
 struct MadeFiles<'a> {
     folder: &'a Path,
     files: Vec<(String, Vec<u8>)>,
-    /// The files that are copies of others.
-    aliases: Vec<Alias>,
-}
-
-/// The earlier name of a file, and its name of today.
-struct Alias {
-    name: String,
-    target: String,
 }
 
 impl MadeFiles<'_> {
     fn in_folder(folder: &Path) -> MadeFiles<'_> {
-        MadeFiles { folder, files: Vec::new(), aliases: Vec::new() }
+        MadeFiles { folder, files: Vec::new() }
     }
 
     fn add(&mut self, name: &str, text: String) {
@@ -69,33 +59,10 @@ impl MadeFiles<'_> {
     fn add_figure(&mut self, figure: &Figure) -> Result<(), WriteError> {
         for (ending, made) in [("svg", figure.svg().map(String::into_bytes)), ("png", figure.png())]
         {
-            let target = format!("{}.{ending}", figure.file_name());
-            let name = format!("{}.{ending}", figure.name);
-            self.try_add(&target, made.clone())?;
-            if name != target {
-                self.try_add(&name, made)?;
-                self.aliases.push(Alias { name, target });
-            }
+            self.try_add(&format!("{}.{ending}", figure.name), made)?;
         }
         Ok(())
     }
-}
-
-impl Alias {
-    /// Replaces the copy by a symbolic link, so that a listing shows one figure and not two. On a file
-    /// system without links the copy stays, which serves every reader as well.
-    fn link(&self, dir: &Path) {
-        let temporary = dir.join(format!(".{}.{}.tmp", self.name, std::process::id()));
-        let linked = symlink(&self.target, &temporary);
-        if linked.is_ok() && fs::rename(&temporary, dir.join(&self.name)).is_err() {
-            let _ = fs::remove_file(temporary);
-        }
-    }
-}
-
-#[cfg(not(unix))]
-fn symlink(_target: &str, _link: &Path) -> io::Result<()> {
-    Err(io::ErrorKind::Unsupported.into())
 }
 
 /// Writes `records.jsonl`, `cases.jsonl`, `stories.jsonl`, `summary.csv`, `report.html`,
@@ -136,9 +103,6 @@ pub fn write_report(
         made.add_figure(&figure)?;
     }
     let mut own = made.write(Some((RECORDS, &mut records)))?;
-    for alias in &made.aliases {
-        alias.link(dir);
-    }
     own.remove(|name| is_optional(name) && made.files.iter().all(|(new, _)| new != name))?;
     Ok(dir.join("report.html"))
 }
@@ -326,10 +290,6 @@ mod tests {
                 "stories.jsonl",
                 "summary.csv",
                 "summary.md",
-                "told-run-2.png",
-                "told-run-2.svg",
-                "told-run.png",
-                "told-run.svg",
                 "tradeoff.png",
                 "tradeoff.svg"
             ]
@@ -345,19 +305,6 @@ mod tests {
         assert_eq!(load::read_cases(&a.join("cases.jsonl")).unwrap(), cases);
         fs::remove_dir_all(a).unwrap();
         fs::remove_dir_all(b.parent().unwrap()).unwrap();
-    }
-
-    #[cfg(unix)]
-    #[test]
-    fn the_earlier_name_of_a_diagram_is_a_link_that_goes_with_it() {
-        let dir = folder("alias");
-        write_all(&dir, &sample::three_strategies(), &[]).unwrap();
-        let earlier = dir.join("told-run-2.png");
-        assert_eq!(fs::read_link(&earlier).unwrap(), Path::new("run-diagram-2.png"));
-        assert!(fs::read(&earlier).unwrap().starts_with(b"\x89PNG"));
-        write_all(&dir, &[], &[]).unwrap();
-        assert!(fs::symlink_metadata(earlier).is_err());
-        fs::remove_dir_all(dir).unwrap();
     }
 
     #[test]

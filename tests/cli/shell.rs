@@ -3,9 +3,9 @@
 
 use crate::support;
 use crate::support::{PROGRAM, Ran, SMALL, Scratch, aftermath, command, files_of, finish};
+use aftermath_judge::record::RunId;
 use aftermath_record::load;
 use aftermath_runner::dataflow::stepping::SteppedSubject;
-use aftermath_runner::judge::record::RunId;
 use aftermath_runner::subject::Subject;
 use aftermath_scenario::config::Worlds;
 use std::fs::{File, OpenOptions};
@@ -51,14 +51,7 @@ fn a_second_run_and_a_report_from_records_give_the_same_bytes() {
     );
     let files = files_of(&first);
     let names: Vec<&str> = files.iter().map(|(name, _)| &**name).collect();
-    for name in [
-        "outcome.png",
-        "told-run.svg",
-        "run-diagram.svg",
-        "tradeoff.png",
-        "stories.jsonl",
-        "report.html",
-    ] {
+    for name in ["outcome.png", "run-diagram.svg", "tradeoff.png", "stories.jsonl", "report.html"] {
         assert!(names.contains(&name), "{names:?}");
     }
     for other in [second, again] {

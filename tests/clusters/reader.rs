@@ -8,7 +8,7 @@ use aftermath_core::hosts::{Capabilities, HostAt, HostPlace, Hosts, Request, Res
 use aftermath_core::seed::Seed;
 use aftermath_core::workload::{Burst, WorkloadPlan};
 use aftermath_core::{Registry, ServiceEntry};
-use aftermath_runner::plan::workload_run;
+use aftermath_judge::plan::workload_run;
 use aftermath_scenario::config::{Scenario, ServiceConfig};
 use aftermath_scenario::{Heading, parse, service_setting, write_service};
 use aftermath_systems::protocol::SECOND;

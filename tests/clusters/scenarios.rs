@@ -12,13 +12,13 @@ use aftermath_core::hosts::{
 };
 use aftermath_core::workload::{Client, Recorded};
 use aftermath_harness::shrink::{Limits, shrink};
+use aftermath_judge::record::RunId;
 use aftermath_record::record::{Record, Status};
 use aftermath_record::summary::Report;
 use aftermath_reports::own_files::{OwnFiles, RUNS};
 use aftermath_runner::explore::campaign::{self, Campaign};
 use aftermath_runner::explore::real_runs::RealRuns;
 use aftermath_runner::explore::timelines::add_timelines;
-use aftermath_runner::judge::record::RunId;
 use aftermath_scenario as scenario;
 use aftermath_scenario::config::Scenario;
 use std::fs;

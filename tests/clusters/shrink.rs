@@ -10,9 +10,9 @@ use aftermath_core::hosts::{
 };
 use aftermath_core::workload::{Client, Recorded, WorkloadPlan};
 use aftermath_harness::shrink::{Limits, ShrinkError, Shrunk};
+use aftermath_judge::record::RunId;
 use aftermath_record::record::Status;
 use aftermath_runner::explore::campaign::Campaign;
-use aftermath_runner::judge::record::RunId;
 use aftermath_runner::shrink::cluster::{Improvement, shrink};
 use aftermath_scenario::config::{Scenario, ServiceConfig};
 use std::cell::RefCell;

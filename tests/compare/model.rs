@@ -1,7 +1,7 @@
 //! `aftermath compare` counts as a naive model does, for random files with repeated ids and times.
 
 use crate::support::Scratch;
-use aftermath_runner::judge::observed::{MEMORY_MIB, Request, compare};
+use aftermath_judge::observed::{MEMORY_MIB, Request, compare};
 use proptest::collection::vec;
 use proptest::prelude::*;
 use proptest::test_runner::{Config, RngSeed};

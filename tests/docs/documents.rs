@@ -296,7 +296,7 @@ fn the_commands_of_the_readme_print_its_table() {
         let drawn = text_of(&checkout.at(&format!("aftermath-out/{name}.svg")));
         support::bless::committed(&format!("reports/pictures/flights-{name}.svg"), &drawn);
     }
-    let figures = ["guarantees", "outcome", "tradeoff", "phases", "told-run"];
+    let figures = ["guarantees", "outcome", "tradeoff", "phases", "run-diagram"];
     let figures = figures.iter().flat_map(|name| [format!("{name}.svg"), format!("{name}.png")]);
     let others =
         "records.jsonl cases.jsonl stories.jsonl summary.csv summary.md junit.xml report.html";

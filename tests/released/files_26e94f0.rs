@@ -43,7 +43,7 @@ fn the_service_scenario_needs_only_its_service() {
     let registry =
         Registry::built_in().with_service(ServiceEntry { variants, ..service("queue", system) });
     let (release, file) = (release(), "scenarios/service/queue.toml");
-    let scenario = aftermath_harness::scenario::load_file(&release.0.path().join(file), &registry);
+    let scenario = aftermath_scenario::load_file(&release.0.path().join(file), &registry);
     assert_eq!(scenario.unwrap().services.len(), 6);
 
     let errors = release.run(&format!("run {file}")).exits(2).stderr;
@@ -84,7 +84,7 @@ fn compare_finds_the_same_differences() {
     release.run(&format!("compare {files} --out new")).exits(1);
     assert_eq!(release.read("new/compare.csv"), release.read("records/compare/compare.csv"));
     assert_same_counts(&release, "records/compare/compare.jsonl", "new/compare.jsonl");
-    let old = aftermath_reports::load::record(&release.read("records/compare/compare.jsonl"));
+    let old = aftermath_record::load::record(&release.read("records/compare/compare.jsonl"));
     assert_eq!(old.unwrap().counts.duplicates, 2);
 }
 

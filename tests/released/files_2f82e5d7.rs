@@ -1,4 +1,4 @@
-//! The lines of `2f82e5d7/README.md`. Its commands and programs are tested beside those of the
+//! The lines of `2f82e5d7/README.md`. Its commands are tested beside those of the
 //! other releases.
 
 use super::Release;

@@ -1,4 +1,4 @@
-//! The lines of `7a4027f5/README.md`. Its commands and programs are tested beside
+//! The lines of `7a4027f5/README.md`. Its commands are tested beside
 //! those of the other releases.
 
 use super::Release;

@@ -1,4 +1,4 @@
-//! The lines of `f5b96282/README.md`. Its commands and programs are tested beside those of the
+//! The lines of `f5b96282/README.md`. Its commands are tested beside those of the
 //! other releases.
 
 use super::Release;

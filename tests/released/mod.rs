@@ -1,6 +1,6 @@
-//! Files and programs of earlier releases keep working. The folders named after commits are frozen:
-//! if a test here fails, fix aftermath and not the fixture. Their Rust files are compiled into this
-//! test program, and are exempt from rustfmt, lints and `tidy`.
+//! The stored files of all releases keep opening, and the programs of the manual of c9289e31 keep
+//! working. The folders named after commits are frozen: if a test here fails, fix aftermath and not
+//! the fixture. Those programs are exempt from rustfmt, lints and `tidy`.
 
 #[cfg(all(feature = "real", target_os = "linux", target_env = "gnu", target_arch = "x86_64"))]
 mod applications;

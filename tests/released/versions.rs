@@ -2,7 +2,7 @@
 
 use super::Release;
 use crate::support::{SMALL, files_of, parse};
-use aftermath_reports::record::FORMAT_VERSION;
+use aftermath_record::record::FORMAT_VERSION;
 
 #[test]
 fn every_json_line_is_written_with_a_version() {

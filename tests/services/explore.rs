@@ -10,7 +10,7 @@ use aftermath::{
     System, service,
 };
 use aftermath_harness::shrink::{Limits, shrink};
-use aftermath_runner::judge::record::RunId;
+use aftermath_judge::record::RunId;
 use aftermath_scenario::{config, parse};
 use std::io;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -317,7 +317,7 @@ fn a_fault_after_a_trigger_keeps_its_delay_when_a_schedule_is_written_out() {
     let scenario = read(&format!("{RELAY}{faults}"), &relays()).unwrap();
     let config = &scenario.services[0].config;
     let seed = aftermath_core::seed::Seed(0);
-    assert_eq!(aftermath_runner::plan::settled_service(config, seed, 0), config.faults);
+    assert_eq!(aftermath_judge::plan::settled_service(config, seed, 0), config.faults);
 }
 
 mod wide {

@@ -55,10 +55,8 @@ fn with(more: &str) -> Result<Scenario, String> {
 }
 
 #[test]
-fn is_real_of_earlier_releases_follows_from_the_capabilities() {
+fn the_capabilities_of_simulated_and_real_backends_differ() {
     for (own, is_real) in [(Capabilities::SERVICES, false), (Capabilities::REAL_PROCESSES, true)] {
-        let hosts: &dyn Hosts = &Nothing(own);
-        assert_eq!(hosts.is_real(), is_real);
         assert_eq!([own.deterministic, own.virtual_time], [!is_real; 2]);
         assert_eq!([own.supervises, own.custom_consumer], [is_real; 2]);
         assert!(Capabilities::STRATEGIES.faults().all(|fault| own.injects(fault)));
@@ -223,7 +221,7 @@ fn clock_faults_and_points_read_as_they_are_written() {
         [[fault]]\nclock-jump = { node = \"a\", by = \"+2s\" }\nat = { send = 12 }\n\
         [[fault]]\nclock-drift = { node = \"b\", rate = \"-2.5%\" }\nat = { file_operation = 7 }\n";
     let config = good(with(more)).services[0].config.clone();
-    let plan = aftermath_runner::plan::service_run(&config, Seed(0), 0, &["a".into(), "b".into()]);
+    let plan = aftermath_judge::plan::service_run(&config, Seed(0), 0, &["a".into(), "b".into()]);
     let faults = plan.faults.iter().map(|fault| (fault.settings.effect(), fault.at.clone()));
     let point = |kind, nth| HostAt::Point { kind, nth };
     let expected = [

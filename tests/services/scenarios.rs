@@ -7,9 +7,9 @@ use aftermath_core::hosts::{
     Request, Response, RunError, RunResult, Sent,
 };
 use aftermath_harness::shrink::{Limits, shrink};
+use aftermath_judge::record::RunId;
 use aftermath_record::record::{Record, Status};
 use aftermath_runner::explore::campaign::Campaign;
-use aftermath_runner::judge::record::RunId;
 use aftermath_scenario::config::{self, Worlds};
 use aftermath_scenario::parse;
 use std::ops::Range;

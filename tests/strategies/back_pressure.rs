@@ -6,9 +6,9 @@ use crate::support::effort::seed_range;
 use crate::support::{SMALL, campaign, case, judge, parse, run_one, text_of};
 use aftermath_record::quantity::Quantity;
 use aftermath_record::record::{BackPressure, Record, Status};
-use aftermath_runner::dataflow::sweep::{Lengths, Sweep};
-use aftermath_runner::dataflow::world::Ended;
 use aftermath_scenario::config::{Scenario, Worlds};
+use aftermath_streams::sweep::{Lengths, Sweep};
+use aftermath_streams::world::Ended;
 use std::sync::atomic::AtomicBool;
 
 const MS: u64 = 1_000_000;

@@ -6,12 +6,12 @@ use crate::support::bless::committed;
 use crate::support::effort::{Effort, quick_and_gate};
 use crate::support::{SMALL, Scratch, aftermath, case, files_of, load, plan, run_one, text_of};
 use aftermath_core::Registry;
-use aftermath_runner::dataflow::world::machine::TraceEvent;
-use aftermath_runner::dataflow::world::run::{RunLog, run};
-use aftermath_runner::dataflow::world::trace;
 use aftermath_scenario::config::Scenario;
 use aftermath_scenario::sections::Edge;
 use aftermath_scenario::values::Ticks;
+use aftermath_streams::world::machine::TraceEvent;
+use aftermath_streams::world::run::{RunLog, run};
+use aftermath_streams::world::trace;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::LazyLock;
 

@@ -5,9 +5,9 @@ use crate::support::effort::seeds;
 use crate::support::{Scratch, aftermath, every_strategy, judge, parse, root};
 use aftermath_core::Registry;
 use aftermath_record::record::Status;
-use aftermath_runner::dataflow::drawn::drawn_case;
 use aftermath_scenario::config::{Expect, RunConfig, Scenario};
 use aftermath_scenario::{self as scenario, Heading};
+use aftermath_streams::drawn::drawn_case;
 use aftermath_systems::kinds::{OperatorKind, Role};
 use aftermath_systems::operators::Map;
 use aftermath_systems::options::{OptionDoc, OptionKind, Options};
@@ -301,7 +301,7 @@ fn settings_under_which_a_sink_gets_no_output_are_drawn_again() {
         let reference =
             crate::support::reference_of(&drawn_case(&scenario.cases[0], seed).config, seed, false);
         assert!(!reference.deliveries.is_empty(), "seed {seed}");
-        assert_eq!(aftermath_runner::dataflow::judge::metrics::idle::silent_sink(&reference), None);
+        assert_eq!(aftermath_streams::judge::metrics::idle::silent_sink(&reference), None);
     }
 }
 

@@ -3,7 +3,7 @@
 
 use crate::support::{campaign, load};
 use aftermath_record::record::{Check, Status};
-use aftermath_runner::dataflow::sweep::{Lengths, Sweep, SweptRun};
+use aftermath_streams::sweep::{Lengths, Sweep, SweptRun};
 use std::sync::atomic::AtomicBool;
 
 #[test]

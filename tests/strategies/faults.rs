@@ -4,8 +4,8 @@
 
 use crate::support::{SMALL, campaign, case, judge_logs, load, parse, reference_of, root, run_one};
 use aftermath_record::record::{Record, Status};
-use aftermath_runner::dataflow::world::run::RunLog;
 use aftermath_scenario::config::Case;
+use aftermath_streams::world::run::RunLog;
 
 /// [`SMALL`] with one fault of 100 ms after the start, under one strategy.
 fn text(strategy: &str, fault: &str, length: &str) -> String {

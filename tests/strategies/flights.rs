@@ -9,8 +9,8 @@ use crate::support::{
 };
 use aftermath_core::Registry;
 use aftermath_record::record::{Claimed, Record, Status, ValueClass};
-use aftermath_runner::dataflow::world::run::RunLog;
 use aftermath_scenario::config::{Scenario, Worlds};
+use aftermath_streams::world::run::RunLog;
 use aftermath_systems::operators::FlightDelays;
 use aftermath_systems::protocol::{Field, Payload};
 use std::collections::{BTreeMap, BTreeSet};

@@ -7,8 +7,8 @@ use crate::support::{campaign, judge_logs, load, reference_of, run_one, text_of}
 use aftermath_record::quantity::{Number, Quantity};
 use aftermath_record::record::{Record, Status};
 use aftermath_reports::figures::points::{Series, points};
-use aftermath_runner::dataflow::world::run::RunLog;
 use aftermath_runner::explore::campaign::Outcome;
+use aftermath_streams::world::run::RunLog;
 use aftermath_systems::protocol::Nanos;
 
 const PAGE: &str = "docs/flink-accuracy.md";

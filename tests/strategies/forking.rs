@@ -3,10 +3,10 @@
 
 use crate::support::{SMALL, load, parse, plan, run_one};
 use aftermath_core::seed::Seed;
-use aftermath_runner::dataflow::world::machine::{FaultHit, Machine};
-use aftermath_runner::dataflow::world::{Ended, EventWorld};
-use aftermath_runner::judge::outputs::Delivery;
+use aftermath_judge::outputs::Delivery;
 use aftermath_scenario::config::RunConfig;
+use aftermath_streams::world::machine::{FaultHit, Machine};
+use aftermath_streams::world::{Ended, EventWorld};
 
 /// All results by which two runs can be told apart.
 #[derive(PartialEq, Debug)]

@@ -4,8 +4,8 @@
 use crate::support::{SMALL, judge, judge_logs, parse, reference_of, run_one, text_of};
 use aftermath_core::claims::Claims;
 use aftermath_record::record::{Checker, Claimed, Record, Status, ValueClass};
-use aftermath_runner::dataflow::world::Ended;
-use aftermath_runner::dataflow::world::run::RunLog;
+use aftermath_streams::world::Ended;
+use aftermath_streams::world::run::RunLog;
 use aftermath_systems::protocol::{MILLISECOND, Payload};
 
 /// A scenario of one strategy with these faults.

@@ -6,10 +6,10 @@ use crate::support::{
     Scratch, aftermath, judge, judge_logs, load, parse, plan, reference_of, run_one,
 };
 use aftermath_record::record::{Record, Status};
-use aftermath_runner::dataflow::drawn::drawn_case;
-use aftermath_runner::dataflow::world::agreement;
-use aftermath_runner::dataflow::world::run::run;
 use aftermath_scenario::config::Worlds;
+use aftermath_streams::drawn::drawn_case;
+use aftermath_streams::world::agreement;
+use aftermath_streams::world::run::run;
 use std::rc::Rc;
 
 /// Each failover replays the whole stream so far, and the next one follows at once.

@@ -29,6 +29,7 @@ mod limits;
 mod mixtures;
 mod nexmark;
 mod overhead;
+mod own;
 mod own_disk;
 mod parallelism;
 mod planted_bugs;

@@ -4,8 +4,8 @@
 use crate::support::effort::seed_range;
 use crate::support::{campaign, case, judge, judge_logs, load, plan, reference_of, run_one};
 use aftermath_record::record::{Record, Status};
-use aftermath_runner::dataflow::world::run::RunLog;
 use aftermath_scenario::config::{Case, Expect};
+use aftermath_streams::world::run::RunLog;
 use aftermath_systems::nexmark::{Event, STATES};
 use aftermath_systems::operator::mix;
 use aftermath_systems::protocol::{Field, Nanos, Payload, SECOND};

@@ -7,9 +7,9 @@
 
 use crate::support::{case, judge, parse, plan};
 use aftermath_core::Registry;
+use aftermath_judge::lag::p99_lag;
+use aftermath_judge::outputs::Delivery;
 use aftermath_record::record::{Record, Status};
-use aftermath_runner::judge::lag::p99_lag;
-use aftermath_runner::judge::outputs::Delivery;
 use aftermath_systems::protocol::Payload;
 use std::collections::BTreeSet;
 

@@ -2,10 +2,10 @@
 //! times, its events and its state are the same as without the fault.
 
 use crate::support::{SMALL, case, judge_logs, parse, reference_of, run_one};
-use aftermath_runner::dataflow::world::machine::TraceEvent;
-use aftermath_runner::dataflow::world::run::RunLog;
-use aftermath_runner::judge::outputs::Delivery;
+use aftermath_judge::outputs::Delivery;
 use aftermath_scenario::config::Scenario;
+use aftermath_streams::world::machine::TraceEvent;
+use aftermath_streams::world::run::RunLog;
 use aftermath_systems::protocol::{Payload, SemanticId};
 use aftermath_systems::rescale::partition;
 use std::collections::{BTreeMap, BTreeSet};

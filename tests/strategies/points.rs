@@ -7,10 +7,10 @@ use crate::support::{
 };
 use aftermath_core::Registry;
 use aftermath_record::record::Status;
-use aftermath_runner::dataflow::world::World;
-use aftermath_runner::dataflow::world::agreement::differences;
-use aftermath_runner::dataflow::world::machine::{FaultHit, TraceEvent};
-use aftermath_runner::dataflow::world::run::{RunLog, run_in};
+use aftermath_streams::world::World;
+use aftermath_streams::world::agreement::differences;
+use aftermath_streams::world::machine::{FaultHit, TraceEvent};
+use aftermath_streams::world::run::{RunLog, run_in};
 use aftermath_systems::points::{By, Point};
 use aftermath_systems::protocol::NodeId;
 use std::collections::BTreeSet;

@@ -6,7 +6,7 @@ use crate::support::{SMALL, judge_logs, parse, reference_of, run_one, text_of};
 use aftermath_core::Registry;
 use aftermath_record::record::Status;
 use aftermath_record::words;
-use aftermath_runner::dataflow::world::run::RunLog;
+use aftermath_streams::world::run::RunLog;
 use aftermath_systems::points::By;
 use std::collections::BTreeMap;
 

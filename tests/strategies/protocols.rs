@@ -5,9 +5,9 @@ use crate::support::{
     SMALL, campaign, case, judge, judge_logs, load, parse, reference_of, run_one,
 };
 use aftermath_record::record::{Overhead, Record, Status, Traffic};
-use aftermath_runner::dataflow::sweep::{Lengths, Sweep};
-use aftermath_runner::dataflow::world::run::RunLog;
 use aftermath_scenario::config::Scenario;
+use aftermath_streams::sweep::{Lengths, Sweep};
+use aftermath_streams::world::run::RunLog;
 use aftermath_systems::protocol::Cause;
 use std::collections::BTreeSet;
 use std::sync::atomic::AtomicBool;

@@ -3,8 +3,8 @@
 
 use crate::support::{SMALL, judge_logs, parse, reference_of, run_one, standard_errors};
 use aftermath_record::record::{Rate, Record, Status};
-use aftermath_runner::dataflow::world::run::RunLog;
 use aftermath_scenario::config::Case;
+use aftermath_streams::world::run::RunLog;
 
 struct Ran {
     run: RunLog,

@@ -8,10 +8,10 @@ use crate::support::{
 };
 use aftermath_core::seed::Seed;
 use aftermath_harness::shrink::{Limits, ShrinkError, Shrunk, judge, schedules, shrink};
+use aftermath_judge::plan::settled;
+use aftermath_judge::record::RunId;
+use aftermath_judge::signature::Signature;
 use aftermath_record::record::Status;
-use aftermath_runner::judge::record::RunId;
-use aftermath_runner::judge::signature::Signature;
-use aftermath_runner::plan::settled;
 use aftermath_scenario::config::{Case, Expect, FaultConfig, InputConfig, Kept, Scenario};
 use aftermath_scenario::{Heading, write};
 use proptest::test_runner::{Config, RngAlgorithm, TestCaseError, TestError, TestRng, TestRunner};

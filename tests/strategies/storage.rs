@@ -6,10 +6,10 @@ use crate::support::effort::{Effort, quick_and_gate};
 use crate::support::{SMALL, judge_logs, parse, plan, reference_of, run_one, standard_errors};
 use aftermath_core::Registry;
 use aftermath_record::record::{Claimed, Record, Status};
-use aftermath_runner::dataflow::world::agreement::run;
-use aftermath_runner::dataflow::world::machine::{Misread, SavesHit};
-use aftermath_runner::dataflow::world::run::RunLog;
 use aftermath_scenario::config::{Case, Worlds};
+use aftermath_streams::world::agreement::run;
+use aftermath_streams::world::machine::{Misread, SavesHit};
+use aftermath_streams::world::run::RunLog;
 
 /// Strategies that save state: options, and the machine that saves.
 const SAVERS: [(&str, &str, &str); 5] = [

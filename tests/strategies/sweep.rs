@@ -5,11 +5,9 @@
 use crate::support::{SMALL, Scratch, aftermath, case, load, parse, run_one, text_of};
 use aftermath_harness::sweep::cells;
 use aftermath_record::record::Status;
-use aftermath_runner::dataflow::sweep::{
-    KILLS, Lengths, Sweep, SweepContext, Swept, SweptRun, victims,
-};
-use aftermath_runner::dataflow::world::run::RunLog;
 use aftermath_scenario::config::Case;
+use aftermath_streams::sweep::{KILLS, Lengths, Sweep, SweepContext, Swept, SweptRun, victims};
+use aftermath_streams::world::run::RunLog;
 use std::sync::atomic::AtomicBool;
 
 /// Durations of the failures.
@@ -131,8 +129,7 @@ fn a_place_that_is_the_same_as_the_one_before_has_its_verdict() {
                 let point = context.points.list[nth];
                 let mut base_run = context.base_run();
                 base_run.advance_to(&context.plan, &point);
-                let failure =
-                    aftermath_runner::dataflow::sweep::Failure { address: point.address, kind: 1 };
+                let failure = aftermath_streams::sweep::Failure { address: point.address, kind: 1 };
                 context.arm(&mut base_run.world, failure, false);
                 context.run(base_run, 1).verdict
             });

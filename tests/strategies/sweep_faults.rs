@@ -5,8 +5,8 @@ use crate::support::{Scratch, aftermath, load, parse, text_of};
 use aftermath_core::Registry;
 use aftermath_harness::sweep::cells_of;
 use aftermath_record::record::Status;
-use aftermath_runner::dataflow::sweep::{FAULTS, Faults, Lengths, Sweep, Swept, SweptRun};
 use aftermath_scenario::config::Case;
+use aftermath_streams::sweep::{FAULTS, Faults, Lengths, Sweep, Swept, SweptRun};
 use aftermath_systems::claim::FaultKind::{
     self, MachineLoss, Pause, ProcessCrash, Redelivery, StorageRefuse,
 };

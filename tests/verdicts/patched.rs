@@ -3,9 +3,9 @@
 use crate::support::{judge_logs, parse};
 use aftermath_core::seed::Seed;
 use aftermath_record::record::Record;
-use aftermath_runner::dataflow::plan::RunPlan;
-use aftermath_runner::dataflow::world::run::run;
 use aftermath_scenario::config::Scenario;
+use aftermath_streams::plan::RunPlan;
+use aftermath_streams::world::run::run;
 use aftermath_systems::context::Cx;
 use aftermath_systems::node::Node;
 use aftermath_systems::operator::Digest;

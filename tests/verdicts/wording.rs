@@ -2,11 +2,11 @@
 //! `services/wording.rs` does the same for simulated hosts, clients and custom checkers.
 
 use crate::support::{SMALL, judge, parse};
+use aftermath_judge::judgement::Expected;
+use aftermath_judge::signature::Signature;
+use aftermath_judge::status::mark_different;
 use aftermath_record::record::{Record, Status};
 use aftermath_record::summary::Report;
-use aftermath_runner::judge::judgement::Expected;
-use aftermath_runner::judge::signature::Signature;
-use aftermath_runner::judge::status::mark_different;
 use aftermath_terminal::cells::failure_title;
 use std::fmt::Debug;
 
@@ -79,7 +79,7 @@ fn the_last_output_of_a_real_consumer_is_not_its_exit_status() {
     /// Processes the only input, prints its argument and fails.
     const CONSUMER: &str = r#"
 import json, os, socket, sqlite3, sys
-assert os.environ["AFTERMATH_GUARANTEE"] == os.environ["AFTERMATH_PROMISE"]
+assert os.environ["AFTERMATH_GUARANTEE"].endswith("-once")
 engine = socket.create_connection(os.environ["AFTERMATH_ENGINE"].split(":")).makefile("rw")
 def ask(request):
     print(json.dumps(request), file=engine, flush=True)

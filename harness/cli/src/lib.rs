@@ -11,10 +11,6 @@ mod finding;
 mod known_findings;
 pub mod pick;
 pub mod records;
-mod released;
 pub mod search;
 pub mod shrink;
 pub mod sweep;
-
-#[doc(hidden)]
-pub use released::*;

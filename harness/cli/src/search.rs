@@ -4,6 +4,9 @@
 
 use aftermath_core::Registry;
 use aftermath_core::claims::Claims;
+use aftermath_judge::expect::without_failure;
+use aftermath_judge::judgement::Expected;
+use aftermath_judge::limit::{Limit, LimitError};
 use aftermath_record::measure::Measure;
 use aftermath_record::quantity::Number;
 use aftermath_record::reading::Reading;
@@ -12,9 +15,6 @@ use aftermath_record::summary::Spread;
 use aftermath_record::words::plural;
 use aftermath_runner::explore::campaign::{Campaign, Disagreement, KEPT_MAX};
 use aftermath_runner::explore::real_runs::RealRuns;
-use aftermath_runner::judge::expect::without_failure;
-use aftermath_runner::judge::judgement::Expected;
-use aftermath_runner::judge::limit::{Limit, LimitError};
 use aftermath_scenario as scenario;
 use aftermath_scenario::config::{AnyCase, Quantity, Scenario, Worlds};
 use aftermath_scenario::parameter::{Amount, Setting};

@@ -47,7 +47,7 @@ impl RunError {
 
 /// A run that a backend is asked for.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
-#[allow(clippy::large_enum_variant, reason = "a run has one, and released programs match on it")]
+#[allow(clippy::large_enum_variant, reason = "a run has only one")]
 pub enum Request {
     /// A client sends inputs, and a sink reports outputs.
     Inputs(HostsPlan),
@@ -81,7 +81,7 @@ pub struct LossControl {
 
 /// The result of a [`Request`] of the same kind.
 #[derive(Clone, PartialEq, Eq, Debug)]
-#[allow(clippy::large_enum_variant, reason = "a run has one, and released programs match on it")]
+#[allow(clippy::large_enum_variant, reason = "a run has only one")]
 pub enum Response {
     Inputs(RunResult),
     Workload(Recorded),
@@ -244,14 +244,6 @@ pub trait Hosts: Send + Sync {
             Response::Workload(recorded) => Ok(recorded),
             Response::Inputs(_) => Err(RunError::unsupported(WRONG_RESPONSE)),
         }
-    }
-}
-
-impl dyn Hosts {
-    /// For programs of earlier releases, which can call it on the field of a `ServiceEntry`.
-    #[doc(hidden)]
-    pub fn is_real(&self) -> bool {
-        !self.capabilities().virtual_time
     }
 }
 

@@ -353,10 +353,6 @@ impl RecentPeak {
     }
 }
 
-// Earlier releases exported these names.
-#[doc(hidden)]
-pub use self::{ExpectedOutput as Owed, lags_of_neighbours as lags_of_likes};
-
 #[cfg(test)]
 mod tests {
     //! No rule depends on the unit of time, so these tests count in ms, as the examples do.

@@ -1,8 +1,8 @@
 //! What must hold for any text that is read as a time, a number, a limit or a formula. `tests/fuzz`
 //! and seeded tests check it.
 
-use crate::judge::limit::Limit;
 use aftermath_core::units::{Share, SignedShare, SignedSpan, Span};
+use aftermath_judge::limit::Limit;
 use aftermath_record::quantity::Unit;
 use aftermath_scenario::formulas::written::evaluate;
 use aftermath_scenario::parameter::Amount;

@@ -1,10 +1,10 @@
 //! Runs scenarios and judges the results.
 //!
-//! A run is a chain of plain values, one module each. [`aftermath_scenario`] reads a file into
-//! configurations. [`plan`] adds a seed and decides everything beforehand, faults included.
-//! `dataflow` runs the plan of a strategy, and a backend that of a service or engine. [`judge`]
-//! compares the result with the *reference run*, the same plan without faults, and writes a record.
-//! Those two re-export [`aftermath_judge`]. Applications have their own, in `aftermath_application`.
+//! A run is a chain of plain values. [`aftermath_scenario`] reads a file into configurations.
+//! [`aftermath_judge::plan`] adds a seed and decides everything beforehand, faults included.
+//! `aftermath_streams` runs the plan of a strategy, and a backend that of a service or engine.
+//! [`aftermath_judge`] compares the result with the *reference run*, the same plan without faults,
+//! and writes a record. Applications have their own plans and judge, in `aftermath_application`.
 //!
 //! A [`subject`] hides which kind of case goes through this chain. [`explore`] runs subjects for
 //! many seeds, `sweep` puts a fault at every step of one run, and [`shrink`] makes a broken run smaller.
@@ -18,10 +18,7 @@ pub mod dataflow;
 pub mod explore;
 #[cfg(any(test, feature = "fuzz"))]
 pub mod fuzz;
-pub mod judge;
 pub mod shrink;
 pub mod subject;
 #[cfg(feature = "applications")]
 pub mod sweep;
-
-pub use aftermath_judge::{admission, plan, steps, threads};

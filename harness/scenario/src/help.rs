@@ -5,7 +5,7 @@ use crate::document::join;
 use crate::schema::Schema;
 use crate::write::inline;
 use aftermath_core::Registry;
-use aftermath_core::faults::{ALL, FaultEntry, Place};
+use aftermath_core::faults::FaultEntry;
 use aftermath_tables::diagnostic::{Problem, nearest};
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
@@ -202,73 +202,6 @@ fn is_at(path: &str, wanted: &str) -> bool {
     wanted.split('.').all(|wanted| {
         parts.next().is_some_and(|part| part == wanted || (is_any(part) && !wanted.is_empty()))
     })
-}
-
-/// The keys as a table of Markdown: one row for those at the top, and one for each section.
-pub fn table_of_keys(schema: &Schema) -> String {
-    let keys = schema.help();
-    let is_below = |key: &KeyHelp, table: &str| {
-        key.path.rsplit_once('.').is_some_and(|(above, _)| above == table)
-    };
-    let name = |key: &KeyHelp| {
-        let name = key.path.rsplit('.').next().unwrap_or_default();
-        let default = key.default.trim().trim_matches(['(', ')']).trim_start_matches("default ");
-        match default {
-            "" => format!("`{name}`"),
-            required if required.starts_with("required") => format!("`{name}` ({required})"),
-            default => format!("`{name}` {default}"),
-        }
-    };
-    let row = |first: &str, doc: &str, table: &str| {
-        let own = keys.iter().filter(|key| is_below(key, table)).map(name);
-        let own = own.collect::<Vec<_>>().join(", ");
-        format!("| `{first}` | {} | {own} |\n", doc.replace('|', "or"))
-    };
-    let (mut tables, values): (Vec<_>, Vec<_>) = keys
-        .iter()
-        .filter(|key| !key.path.contains('.'))
-        .partition(|key| key.takes.contains("a table") && key.path != "expect");
-    let top = values.into_iter().map(name).collect::<Vec<_>>().join(", ");
-    let mut text = "| table | purpose | keys and defaults |\n|---|---|---|\n".to_string();
-    text += &format!("| top level | What the scenario is and how it is run. | {top} |\n");
-    tables.sort_by_key(|key| key.path == "case");
-    for table in tables {
-        let path = &table.path;
-        text += &match path.as_str() {
-            "fault" => {
-                let keys = "exactly one fault (see `aftermath list faults`), `at` (required), `for`, \
-                     `draws`";
-                format!("| `[[fault]]` | {} | {keys} |\n", table.doc)
-            }
-            "strategy" => {
-                format!("| `[strategy]` | {} | see `aftermath list strategies` |\n", table.doc)
-            }
-            "mixture" => format!("| `[mixture]` | {} | OPERATOR = a strategy |\n", table.doc),
-            "vars" => format!("| `[vars]` | {} | NAME = a value |\n", table.doc),
-            "needs" => format!("| `[needs]` | {} | PROGRAM = a hint |\n", table.doc),
-            "nodes" => row("[[nodes]]", &table.doc, "nodes.N"),
-            "action" => row("[[action]]", &table.doc, "action.N"),
-            "servers" | "inputs" | "outputs" | "discovered" => {
-                row(&format!("[{path}.NAME]"), &table.doc, &format!("{path}.NAME"))
-            }
-            "faults" => row("[faults.swarm]", &table.doc, "faults.swarm"),
-            "case" => row("[[case]]", &table.doc, "case.N"),
-            path => row(&format!("[{path}]"), &table.doc, path),
-        };
-    }
-    text
-}
-
-/// The faults as a table of Markdown.
-pub fn table_of_faults() -> String {
-    let mut text = "| fault | options | |\n|---|---|---|\n".to_string();
-    for fault in ALL {
-        let place = if fault.place == Place::Node { "`node`" } else { "ends" };
-        let (summary, options) = described(fault);
-        let options = options.iter().map(|key| format!(", `{}`", key.path)).collect::<String>();
-        text += &format!("| `{}` | {place}{options} | {summary} |\n", fault.name);
-    }
-    text
 }
 
 /// The description of a fault, and its settings.

@@ -80,7 +80,6 @@ pub use aftermath_input::recording;
 
 pub use aftermath_tables::diagnostic::{Diagnostic, Diagnostics};
 pub use archived::{ArchivedScenario, write_archived};
-pub use help::table_of_faults;
 pub use secrets::Secrets;
 pub use service::{recognised_server, unknown_engine};
 pub use setting::{case_setting, service_setting, setting, without_folders};
@@ -112,26 +111,12 @@ pub fn schema(registry: &Registry) -> String {
     format!("{:#}\n", Schema::new(registry).whole())
 }
 
-/// The keys of scenarios with these strategies, as a table of Markdown.
-pub fn table_of_keys(registry: &Registry) -> String {
-    help::table_of_keys(&Schema::new(registry))
-}
-
 /// Reads a scenario file.
 ///
 /// # Errors
 /// All problems in the file and in the recorded streams that it names.
 pub fn load_file(path: &Path, registry: &Registry) -> Result<Scenario, Diagnostics> {
     load_with(path, registry, None)
-}
-
-/// [`load_file`] with the signature of release ab02119. All formulas are always available.
-///
-/// # Errors
-/// Those of [`load_file`].
-#[deprecated(note = "use `aftermath::Scenario::load`, or `load_file`")]
-pub fn load(path: &Path, registry: &Registry, _formulas: &[&str]) -> Result<Scenario, Diagnostics> {
-    load_file(path, registry)
 }
 
 /// Reads a scenario file, with a setting laid over its cases.

@@ -18,8 +18,8 @@ pub use service::{
 
 use crate::Results;
 use aftermath_core::{Registry, ServiceEntry};
+use aftermath_judge::judgement::{CaseVerdict, Expected};
 use aftermath_runner::explore::campaign::{Campaign, KEPT_MAX, Outcome};
-use aftermath_runner::judge::judgement::{CaseVerdict, Expected};
 use aftermath_scenario as scenario;
 use aftermath_scenario::config::{self, AnyCase};
 use std::ops::Range;

@@ -1,6 +1,5 @@
-//! The paths at the top of the crate, by which other crates and released programs import its
-//! modules. Code in this crate names the layer instead, so that its imports show what it
-//! depends on.
+//! The paths at the top of the crate, by which other crates import its modules. Code in this
+//! crate names the layer instead, so that its imports show what it depends on.
 
 pub use crate::format::{
     application, conditions, difference, evidence, files, grounds, history, load, program_steps,

@@ -45,26 +45,26 @@ use aftermath_record::timeline::Timeline;
 use aftermath_record::words::full_run_name;
 use aftermath_terminal::systems::Systems;
 
-/// The kinds of figures, as in the names of their files; the last four are of earlier versions.
+/// The kinds of figures, as in the names of their files; the last five are of earlier versions.
 const KINDS: [&str; 15] = [
     "guarantees",
     "systems",
     "outcome",
     "tradeoff",
     "phases",
-    "told-run",
     DIAGRAM,
     "downtime",
     "history",
     "witness",
     "sequence",
+    "told-run",
     "recovery",
     "timeline",
     "outputs",
     "tradeoff-r3",
 ];
 
-/// The file name of the diagram of a run. Its figure is called `told-run`, as its file was at first.
+/// The file name of the diagram of a run.
 const DIAGRAM: &str = "run-diagram";
 
 pub struct Figure {
@@ -74,15 +74,6 @@ pub struct Figure {
 }
 
 impl Figure {
-    /// The name of its files, without their endings. If it is not [`Figure::name`], that is an
-    /// earlier name, which must still lead to them.
-    pub(crate) fn file_name(&self) -> String {
-        match self.name.strip_prefix("told-run") {
-            Some(number) => format!("{DIAGRAM}{number}"),
-            None => self.name.clone(),
-        }
-    }
-
     /// As SVG.
     ///
     /// # Errors
@@ -144,7 +135,7 @@ pub fn figures(report: &Report) -> Vec<Figure> {
     let runs = report.shown_runs().into_iter();
     let runs =
         runs.filter_map(|run| diagram::diagram(report.timeline(&run)?, &full_run_name(&run)));
-    list.extend(numbered("told-run", runs));
+    list.extend(numbered(DIAGRAM, runs));
     list.extend(numbered("downtime", histories.iter().filter_map(|rows| history::downtimes(rows))));
     let mut timelines = Vec::new();
     let mut witnesses = Vec::new();
@@ -176,7 +167,7 @@ fn figure(kind: &str, nth: usize, scene: Scene) -> Figure {
 
 /// The space-time diagram of a run; `None`: no fault was injected.
 pub fn of_run(run: &RunIdentity, timeline: &Timeline) -> Option<Figure> {
-    diagram::diagram(timeline, &full_run_name(run)).map(|scene| figure("told-run", 0, scene))
+    diagram::diagram(timeline, &full_run_name(run)).map(|scene| figure(DIAGRAM, 0, scene))
 }
 
 /// The dataflow of a run; `struck` names the fault in two or three words.

@@ -30,11 +30,11 @@ pub(super) fn texts(scene: &Scene) -> Vec<String> {
 fn a_scenario_has_three_figures_and_one_for_each_run_that_is_shown() {
     assert_eq!(
         legible(&sample::three_strategies()),
-        ["outcome", "tradeoff", "phases", "told-run", "told-run-2"]
+        ["outcome", "tradeoff", "phases", "run-diagram", "run-diagram-2"]
     );
     assert_eq!(
         legible(&sample::three_strategies()[..1]),
-        ["outcome", "tradeoff", "phases", "told-run"]
+        ["outcome", "tradeoff", "phases", "run-diagram"]
     );
     assert!(legible(&[]).is_empty());
 }

@@ -16,11 +16,3 @@ pub use ids::{
 };
 pub use link::{Link, Request, RequestId, Resend, SenderStamp};
 pub use tuple::{DeliveryId, Field, Payload, Position, Positions, SemanticId, Symbol, Tuple};
-
-/// The former name of [`SenderStamp`].
-#[deprecated(note = "use `SenderStamp`")]
-pub type Stamp = SenderStamp;
-
-/// The former name of [`RequestId`].
-#[deprecated(note = "use `RequestId`")]
-pub type Ask = RequestId;

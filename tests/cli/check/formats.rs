@@ -4,7 +4,7 @@
 use super::{bless, check, read};
 use crate::support::{SMALL, Scratch, aftermath, campaign, parse};
 use aftermath_harness::baseline::{Baseline, Budget, Definitions, rows};
-use aftermath_reports::record::{Record, Time};
+use aftermath_record::record::{Record, Time};
 use aftermath_runner::explore::campaign::Campaign;
 
 /// The spare is lost, so the fault has an effect and delays no output.

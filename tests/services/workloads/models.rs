@@ -2,10 +2,11 @@
 
 use crate::services::workloads::rpc::{Numbers, forward, request, serve};
 use crate::services::workloads::{assert_caught, assert_status, failure, ms, references, short};
+use crate::support::Scratch;
 use aftermath::builder::Workload;
-use aftermath::history::{Call, ClientError, Model, Operation, Value, Verdict};
+use aftermath::history::{Call, ClientError, Model, Operation, Value, Verdict, with_checker};
 use aftermath::net::{TcpListener, TcpStream};
-use aftermath::{Host, Results, ServiceScenario, Status, System};
+use aftermath::{Host, Results, Scenario, ServiceScenario, Status, System, service};
 use std::collections::BTreeMap;
 use std::io;
 use std::sync::{Arc, Mutex};
@@ -139,6 +140,19 @@ fn an_undecided_custom_checker_does_not_pass() {
     let results = under_a_crash(scenario.variants(&["correct"]), short(Model::UniqueIds));
     assert_status(&results, "correct", Status::Inconclusive);
     assert!(failure(|| results.assert_held()).contains("too few ids"));
+}
+
+#[test]
+fn a_scenario_file_takes_a_custom_checker() {
+    let scratch = Scratch::new("custom-checker");
+    let text = "seeds = '0..1'\nservice.name = 'ids'\n\
+                workload = { kind = 'unique-ids', length = '1s' }";
+    let ids = service("ids", |system: &mut System| counter(system, false));
+    let ids = with_checker(ids, |_| Verdict::Undecided("too hard".to_string()));
+    let results = Scenario::load(scratch.write("ids.toml", text)).with_service(ids).run();
+    let record = &results.records()[0];
+    assert_eq!(record.status, Status::Inconclusive);
+    assert!(record.reasons.concat().contains("too hard"), "{record:?}");
 }
 
 #[test]

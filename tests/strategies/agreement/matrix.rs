@@ -6,11 +6,11 @@ use crate::support::effort::{first_seed, seeds};
 use crate::support::{SMALL, every_strategy, load, parse, plan};
 use aftermath_core::Registry;
 use aftermath_core::seed::Seed;
-use aftermath_runner::dataflow::plan::RunPlan;
-use aftermath_runner::dataflow::world::Ended;
-use aftermath_runner::plan::strata;
+use aftermath_judge::plan::strata;
 use aftermath_scenario::config::{Case, FaultAt, InputConfig};
 use aftermath_scenario::values::Time;
+use aftermath_streams::plan::RunPlan;
+use aftermath_streams::world::Ended;
 use std::rc::Rc;
 
 /// Faults: a name, and their TOML.

@@ -8,10 +8,10 @@ mod matrix;
 mod mutants;
 mod random;
 
-use aftermath_runner::dataflow::plan::RunPlan;
-use aftermath_runner::dataflow::world::agreement::differences;
-use aftermath_runner::dataflow::world::run::{RunLog, run_in};
-use aftermath_runner::dataflow::world::{World, trace};
+use aftermath_streams::plan::RunPlan;
+use aftermath_streams::world::agreement::differences;
+use aftermath_streams::world::run::{RunLog, run_in};
+use aftermath_streams::world::{World, trace};
 use std::rc::Rc;
 
 /// Runs a plan in both worlds.

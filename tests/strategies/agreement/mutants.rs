@@ -3,15 +3,15 @@
 
 use crate::support::{SMALL, judge, parse, plan};
 use aftermath_core::faults::{Effect, Left};
+use aftermath_judge::judgement::Expected;
+use aftermath_judge::status::mark_different;
 use aftermath_record::record::Status;
-use aftermath_runner::dataflow::plan::{Mutation, PlannedFault, PlannedPlace, RunPlan};
-use aftermath_runner::dataflow::world::World;
-use aftermath_runner::dataflow::world::agreement::{self, differences};
-use aftermath_runner::dataflow::world::machine::TraceEvent;
-use aftermath_runner::dataflow::world::run::run_in;
-use aftermath_runner::judge::judgement::Expected;
-use aftermath_runner::judge::status::mark_different;
 use aftermath_scenario::config::{Case, Worlds};
+use aftermath_streams::plan::{Mutation, PlannedFault, PlannedPlace, RunPlan};
+use aftermath_streams::world::World;
+use aftermath_streams::world::agreement::{self, differences};
+use aftermath_streams::world::machine::TraceEvent;
+use aftermath_streams::world::run::run_in;
 use aftermath_systems::claim::FaultKind;
 use aftermath_systems::protocol::NodeId;
 use std::panic::{AssertUnwindSafe, catch_unwind};

@@ -11,8 +11,8 @@ use crate::support::{
 };
 use aftermath_core::seed::Seed;
 use aftermath_record::record::{Checker, Status};
-use aftermath_runner::dataflow::plan::RunPlan;
 use aftermath_scenario::config::Scenario;
+use aftermath_streams::plan::RunPlan;
 use aftermath_systems::protocol::Payload;
 
 const PATH: &str = "scenarios/dataflow.toml";

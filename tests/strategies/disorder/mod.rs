@@ -8,8 +8,8 @@ mod settings;
 
 use crate::support::effort::seed_range;
 use crate::support::{campaign, judge, load, parse, run_one};
+use aftermath_judge::outputs::Delivery;
 use aftermath_record::record::{Record, Status};
-use aftermath_runner::judge::outputs::Delivery;
 use aftermath_scenario::config::Scenario;
 
 const MS: u64 = 1_000_000;

@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::support::text_of;
-use aftermath_runner::dataflow::drawn::drawn_case;
+use aftermath_streams::drawn::drawn_case;
 use std::collections::BTreeSet;
 
 const WINDOW: &str = r#"kind = "tumbling-window", from = "clicks", window = "50ms""#;

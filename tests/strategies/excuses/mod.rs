@@ -8,13 +8,11 @@
 mod opaque;
 
 use crate::support::{Scratch, aftermath, judge, judge_logs, reference_of, root, run_one, text_of};
+use aftermath_judge::outputs::Delivery;
 use aftermath_record::record::{Claimed, Record, Status};
-use aftermath_runner::dataflow::judge::checkers::{
-    Comparison, Excuse, ReferenceFacts, judge_without,
-};
-use aftermath_runner::dataflow::world::run::RunLog;
-use aftermath_runner::judge::outputs::Delivery;
 use aftermath_scenario::config::{Case, Scenario};
+use aftermath_streams::judge::checkers::{Comparison, Excuse, ReferenceFacts, judge_without};
+use aftermath_streams::world::run::RunLog;
 use aftermath_systems::options::parse_duration;
 use aftermath_systems::protocol::Payload;
 use std::collections::BTreeSet;

@@ -5,8 +5,8 @@ use super::missing_and_repeated;
 use crate::support::effort::seed_range;
 use crate::support::{Scratch, judge_logs, parse, reference_of, run_one};
 use aftermath_core::seed::{Draw, Seed};
+use aftermath_judge::outputs::Delivery;
 use aftermath_record::record::{Claimed, Status};
-use aftermath_runner::judge::outputs::Delivery;
 use aftermath_systems::protocol::Payload;
 use std::collections::{BTreeMap, BTreeSet};
 

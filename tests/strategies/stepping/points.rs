@@ -11,9 +11,9 @@ use crate::support::{Scratch, command, finish, judge, parse, records_in};
 use aftermath_core::seed::{Draw, Seed};
 use aftermath_record::quantity::{Number, Quantity};
 use aftermath_record::record::Record;
-use aftermath_runner::dataflow::sweep::{Lengths, SweepContext};
 use aftermath_scenario::config::{FaultAt, FaultPlace, RunConfig};
 use aftermath_scenario::values::Time;
+use aftermath_streams::sweep::{Lengths, SweepContext};
 use std::collections::BTreeSet;
 
 const MS: u64 = 1_000_000;

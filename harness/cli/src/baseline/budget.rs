@@ -2,12 +2,12 @@
 
 use super::value::{Value, of_causes, title, unit, unmentioned};
 use super::{Row, Run};
+use aftermath_judge::limit::{Limit, LimitError};
 use aftermath_record::format::step::WHOLE_WEIGHT;
 use aftermath_record::measure::{Measure, SHORT_NAMES};
 use aftermath_record::quantity::{Number, Quantity, Unit};
 use aftermath_record::record::CaseName;
 use aftermath_record::words::{decimals, plural, seed_name};
-use aftermath_runner::judge::limit::{Limit, LimitError};
 use aftermath_tables::diagnostic::nearest;
 use std::fmt;
 

@@ -17,6 +17,7 @@ use crate::records::{
 };
 use aftermath_core::Registry;
 use aftermath_core::hosts::Feature;
+use aftermath_judge::judgement::Expected;
 use aftermath_record::success::{Completeness, PassDecision, Standing, decide};
 use aftermath_record::timeline::TracedRun;
 use aftermath_record::words::{list, plural};
@@ -26,7 +27,6 @@ use aftermath_runner::explore::campaign::{
 };
 use aftermath_runner::explore::real_runs::RealRuns;
 use aftermath_runner::explore::timelines::timelines;
-use aftermath_runner::judge::judgement::Expected;
 use aftermath_runner::subject::JudgedRun;
 use aftermath_terminal::table;
 use std::collections::BTreeSet;

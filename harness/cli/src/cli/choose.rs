@@ -3,12 +3,12 @@
 use super::args::OneRun;
 use super::output::{UsageError, wrong};
 use super::selection::{CaseFilter, label_noun, short_name};
+use aftermath_judge::plan::runs_of_seed;
+use aftermath_judge::record::{RunId, quote};
 use aftermath_record::history::SCENARIO;
 use aftermath_record::words::distinct;
 use aftermath_runner::explore::application_steps::SteppedApplication;
 use aftermath_runner::explore::cluster_search::aimed_cluster;
-use aftermath_runner::judge::record::{RunId, quote};
-use aftermath_runner::plan::runs_of_seed;
 use aftermath_scenario::config::{AnyCase, Scenario};
 
 /// Choices that an error lists.

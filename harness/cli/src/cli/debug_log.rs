@@ -1,6 +1,6 @@
 //! Prints the debug messages of a run to stderr, in virtual time, if `RUST_LOG` asks for them.
 
-use aftermath_runner::dataflow::world::narrator;
+use aftermath_streams::world::narrator;
 use std::fmt;
 use tracing_subscriber::EnvFilter;
 use tracing_subscriber::filter::{FilterExt, ParseError, filter_fn};

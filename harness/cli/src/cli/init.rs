@@ -4,7 +4,7 @@ use super::args::InitArgs;
 use super::exit::Exit;
 use super::output::{UsageError, harmless, print_all, wrong};
 use aftermath_import::{ConfigFile, ENGINES, Engine, Translated, compose, running_job};
-use aftermath_runner::judge::record::path_word;
+use aftermath_judge::record::path_word;
 use aftermath_tables::diagnostic::nearest;
 use std::fs::{self, File};
 use std::io::{self, Write};

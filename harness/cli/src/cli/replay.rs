@@ -17,21 +17,21 @@ use super::selection::set_mode;
 use super::stop_at::stop_at;
 use crate::finding::is_archive;
 use aftermath_core::Registry;
-use aftermath_runner::dataflow::aim;
-use aftermath_runner::dataflow::drawn::drawn_case;
-use aftermath_runner::dataflow::judge::record::{Context, record};
+use aftermath_judge::judgement::Expected;
+use aftermath_judge::record::RunId;
+use aftermath_judge::status::mark_different;
 use aftermath_runner::dataflow::stepping::PlacedCase;
 use aftermath_runner::dataflow::subject::StrategySubject;
 use aftermath_runner::explore::campaign::{Disagreement, require_world};
 use aftermath_runner::explore::real_runs::RealRuns;
-use aftermath_runner::judge::judgement::Expected;
-use aftermath_runner::judge::record::RunId;
-use aftermath_runner::judge::status::mark_different;
 use aftermath_runner::subject::Subject;
 use aftermath_runner::subject::generated::of_seed;
 use aftermath_runner::subject::recorded::{RecordedRun, RecordedSubject};
 use aftermath_runner::subject::references::ReferenceCache;
 use aftermath_runner::subject::service::ServiceSubject;
+use aftermath_streams::aim;
+use aftermath_streams::drawn::drawn_case;
+use aftermath_streams::judge::record::{Context, record};
 
 use aftermath_core::cluster::MERGED_LOG;
 use aftermath_core::seed::Seed;
@@ -39,8 +39,8 @@ use aftermath_record::record::{Record, Status};
 use aftermath_record::success::{Completeness, Standing, decide};
 use aftermath_record::timeline::Timeline;
 use aftermath_record::words::seconds;
-use aftermath_runner::dataflow::world::{agreement, trace};
 use aftermath_scenario::config::{AnyCase, Case, Scenario, Worlds};
+use aftermath_streams::world::{agreement, trace};
 use aftermath_terminal::explain::in_full;
 use std::path::PathBuf;
 use std::rc::Rc;
@@ -169,7 +169,7 @@ fn strategy(
     let timeline = subject.timeline(id, args.stretch.as_ref()).unwrap_or_default();
     if let Some(file) = &args.diagram {
         if let Some(why) =
-            aftermath_runner::dataflow::judge::stopped::of("the reference run", &reference.log)
+            aftermath_streams::judge::stopped::of("the reference run", &reference.log)
         {
             return Err(wrong(format!("{}: {why}", file.display())));
         }

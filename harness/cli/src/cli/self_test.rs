@@ -3,10 +3,10 @@
 use super::exit::Exit;
 use super::output::{Output, UsageError, wrong};
 use aftermath_core::cluster::{Blindness, Control};
+use aftermath_judge::record::RunId;
 use aftermath_record::success::{Completeness, NoPass, Standing, decide};
 use aftermath_record::words::clean;
 use aftermath_record::words::shown_case;
-use aftermath_runner::judge::record::RunId;
 use aftermath_runner::subject::recorded::RecordedSubject;
 use aftermath_scenario::config::{Scenario, ServiceCase};
 

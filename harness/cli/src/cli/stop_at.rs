@@ -3,7 +3,7 @@
 use super::exit::Exit;
 use super::output::{Output, UsageError, complain, harmless, wrong};
 use aftermath_core::stopped::{StopOutcome, StoppedHost, StoppedProcess};
-use aftermath_runner::judge::record::RunId;
+use aftermath_judge::record::RunId;
 use aftermath_runner::subject::Subject;
 use aftermath_runner::subject::generated::of_seed;
 use aftermath_runner::subject::recorded::RecordedSubject;

@@ -3,8 +3,8 @@
 //! Any text or number in such a record may be a customer's, and records keep gaining fields. So no
 //! list of fields is removed here. Everything is, unless the violation would be lost with it.
 
+use aftermath_judge::signature::Signature;
 use aftermath_record::record::Record;
-use aftermath_runner::judge::signature::Signature;
 use serde::Deserialize;
 use serde_json::{Map, Value};
 

@@ -20,12 +20,12 @@ use aftermath_core::finding::{
 };
 use aftermath_core::seed::Seed;
 use aftermath_core::workload::Recorded;
+use aftermath_judge::plan::settled_service;
+use aftermath_judge::record::{RunId, quote};
+use aftermath_judge::signature::Signature;
 use aftermath_record::files::jsonl;
 use aftermath_record::record::Record;
 use aftermath_record::words;
-use aftermath_runner::judge::record::{RunId, quote};
-use aftermath_runner::judge::signature::Signature;
-use aftermath_runner::plan::settled_service;
 use aftermath_runner::subject::Subject;
 use aftermath_runner::subject::recorded::RecordedSubject;
 use aftermath_scenario::config::{Scenario, ServiceCase};

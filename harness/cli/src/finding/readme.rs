@@ -2,9 +2,9 @@
 
 use super::manifest::Manifest;
 use aftermath_core::finding::COPIED_FAULTS_MAX;
+use aftermath_judge::signature::Signature;
 use aftermath_record::record::Record;
 use aftermath_record::timeline::Timeline;
-use aftermath_runner::judge::signature::Signature;
 use aftermath_terminal::explain::in_full;
 
 /// `name` is the file name of the archive.

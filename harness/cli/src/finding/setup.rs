@@ -256,7 +256,7 @@ mod tests {
             "surroundings": { "here": here, "variables": {}, "kept": [] },
             "programs": [
                 { "path": server, "sha256": sha256(&server).unwrap(), "is_executed": true },
-                { "path": here.join("cli/src/lib.rs"), "sha256": "0".repeat(64), "is_executed": false },
+                { "path": here.join("src/lib.rs"), "sha256": "0".repeat(64), "is_executed": false },
             ],
             "tools": [], "other_files": [], "masked": [],
         });
@@ -276,11 +276,11 @@ mod tests {
 
     #[test]
     fn only_another_build_that_the_user_has_named_can_show_a_fix() {
-        for uses in [&[][..], &["Cargo.toml=Cargo.toml"], &["cli/src=cli/src"]] {
+        for uses in [&[][..], &["Cargo.toml=Cargo.toml"], &["src=src"]] {
             let accidental = differences(uses);
             assert_eq!(accidental.changed.len(), 1, "{uses:?}");
             assert!(!accidental.has_chosen_build, "{uses:?}");
         }
-        assert!(differences(&["Cargo.toml=cli/src/lib.rs"]).has_chosen_build);
+        assert!(differences(&["Cargo.toml=src/lib.rs"]).has_chosen_build);
     }
 }

@@ -1,7 +1,7 @@
 //! Failing runs by kind: the same case and strategy, broken in the same respects.
 
+use aftermath_judge::signature::Signature;
 use aftermath_record::record::{CaseName, Record};
-use aftermath_runner::judge::signature::Signature;
 use std::collections::BTreeMap;
 
 /// Runs of each kind that are kept to be shown.

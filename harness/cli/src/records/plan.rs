@@ -1,10 +1,10 @@
 //! The plan of a campaign, which is the first line of its records: which runs there are, in which
 //! order reports show them, and the expectations.
 
+use aftermath_judge::judgement::Expected;
 use aftermath_record::load;
 use aftermath_record::record::{CaseName, Record};
 use aftermath_runner::explore::campaign::Block;
-use aftermath_runner::judge::judgement::Expected;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,11 +1,11 @@
 //! Schedules of faults for property tests: drawn as swarms draw them, and shrunk.
 
 use aftermath_core::seed::Seed;
-use aftermath_runner::dataflow::aim;
 use aftermath_runner::shrink::{TreeShrinker, document};
 use aftermath_scenario::config::{Case, Expect, FaultConfig, RunConfig, Scenario, Swarm};
 use aftermath_scenario::values::Time;
 use aftermath_scenario::{Heading, write_faults};
+use aftermath_streams::aim;
 use proptest::strategy::{NewTree, Strategy, ValueTree};
 use proptest::test_runner::TestRunner;
 use rand::Rng;
@@ -20,9 +20,9 @@ const MOST: u32 = 4;
 /// default settings, that are short and early.
 ///
 /// ```
+/// use aftermath_core::Registry;
 /// use aftermath_harness::shrink::{judge, schedules};
-/// use aftermath_harness::{Registry, scenario};
-/// use aftermath_runner::judge::record::RunId;
+/// use aftermath_judge::record::RunId;
 /// use aftermath_record::record::Status;
 /// use proptest::prelude::*;
 ///

@@ -4,7 +4,7 @@ use aftermath_core::faults;
 use aftermath_record::record::Status;
 use aftermath_record::swept::SweptOutcome;
 use aftermath_reports::sweep::{SweepCell, Tally};
-use aftermath_runner::dataflow::sweep::{FAULTS, Faults, PointKind, Swept, SweptRun};
+use aftermath_streams::sweep::{FAULTS, Faults, PointKind, Swept, SweptRun};
 use std::collections::BTreeMap;
 
 pub struct Gathered {

@@ -3,7 +3,7 @@
 
 use aftermath_record::record::Status;
 use aftermath_record::words::{amount, plural, seconds};
-use aftermath_runner::dataflow::sweep::{FAULTS, Failure, PointKind, Role, Swept, Verdict};
+use aftermath_streams::sweep::{FAULTS, Failure, PointKind, Role, Swept, Verdict};
 use aftermath_systems::claim::FaultKind;
 use aftermath_systems::plan::Plan;
 

@@ -1,4 +1,4 @@
-//! The sweep of a strategy as a table and as findings. [`aftermath_runner::dataflow::sweep`] makes its
+//! The sweep of a strategy as a table and as findings. [`aftermath_streams::sweep`] makes its
 //! runs.
 
 mod cells;

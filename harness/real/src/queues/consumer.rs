@@ -31,7 +31,7 @@ const WORK: Duration = Duration::from_millis(1);
 const RETRY: Duration = Duration::from_millis(20);
 
 /// The variables by which a consumer knows the other parts.
-const VARIABLES: [&str; 3] = ["AFTERMATH_ENGINE", "AFTERMATH_SINK", "AFTERMATH_PROMISE"];
+const VARIABLES: [&str; 3] = ["AFTERMATH_ENGINE", "AFTERMATH_SINK", "AFTERMATH_GUARANTEE"];
 
 /// All that a consumer knows of a run.
 pub struct Wiring {
@@ -48,8 +48,6 @@ impl Wiring {
         let [engine, sink, claim] = VARIABLES;
         command.env(engine, format!("127.0.0.1:{}", self.port));
         command.env(sink, &self.sink).env(claim, self.claim.name());
-        // The manual teaches this name, and consumers of earlier releases read the other.
-        command.env("AFTERMATH_GUARANTEE", self.claim.name());
     }
 
     /// As this process was told it.

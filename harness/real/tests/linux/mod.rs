@@ -181,7 +181,7 @@ fn busy(consumer: &str) -> String {
 fn a_consumer_that_acknowledges_first_breaks_its_promise() {
     let place = Place::new("own");
     let own = std::env::current_exe().expect("it runs").display().to_string();
-    let line = format!("AFTERMATH_PROMISE=at-most-once exec {own} real-consumer embedded");
+    let line = format!("AFTERMATH_GUARANTEE=at-most-once exec {own} real-consumer embedded");
     let consumer = format!("[\"sh\", \"-c\", \"{line}\"]");
     let (records, output) = place.records(&place.write("own.toml", &busy(&consumer)), &[]);
     assert_eq!(output.status.code(), Some(1), "{output:?}");

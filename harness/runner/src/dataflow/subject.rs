@@ -3,20 +3,20 @@
 pub use aftermath_streams::sharing::ReferenceRun;
 pub use aftermath_streams::subject::{StrategySubject, judge};
 
-use super::aim;
-use super::judge::checkers::Comparison;
-use super::judge::timeline::{dataflow, timeline};
-use super::plan::RunPlan;
-use super::world::run::run_with_passages;
-use super::world::{HOSTS_MAX, agreement, trace};
-use crate::judge::record::RunId;
-use crate::plan::WHOLE;
 use crate::subject::{Cleared, JudgedRun, Subject};
 use aftermath_core::hosts::RunError;
 use aftermath_core::seed::Seed;
+use aftermath_judge::plan::WHOLE;
+use aftermath_judge::record::RunId;
 use aftermath_record::timeline::Timeline;
 use aftermath_scenario::Heading;
 use aftermath_scenario::config::{Case, Worlds};
+use aftermath_streams::aim;
+use aftermath_streams::judge::checkers::Comparison;
+use aftermath_streams::judge::timeline::{dataflow, timeline};
+use aftermath_streams::plan::RunPlan;
+use aftermath_streams::world::run::run_with_passages;
+use aftermath_streams::world::{HOSTS_MAX, agreement, trace};
 use aftermath_systems::protocol::Nanos;
 use std::ops::Range;
 

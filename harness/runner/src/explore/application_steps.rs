@@ -6,8 +6,6 @@
 
 use super::real_runs::RealRuns;
 use crate::explore::interrupt::INTERRUPTED;
-use crate::judge::record::RunId;
-use crate::plan::swarm::hosts::end;
 use crate::subject::JudgedRun;
 use crate::subject::generated::with_faults;
 use crate::subject::recorded::RecordedSubject;
@@ -17,6 +15,8 @@ use aftermath_core::cluster::{ClusterSpec, FOLLOWER, LEADER};
 use aftermath_core::computing::EarlierCharges;
 use aftermath_core::points::{Action, FileChange, Point};
 use aftermath_core::workload::Recorded;
+use aftermath_judge::plan::swarm::hosts::end;
+use aftermath_judge::record::RunId;
 use aftermath_record::format::step::Step;
 use aftermath_record::quantity::Quantity;
 use aftermath_record::record::{Record, Status};

@@ -6,19 +6,19 @@
 #[cfg(feature = "applications")]
 use super::application_steps::SteppedApplication;
 use super::interrupt::INTERRUPTED;
-use crate::admission::take_turn;
 use crate::explore::choice::{Shared, family, timeline, with_sharing, with_subject};
 use crate::explore::cluster_search::ClusterSearch;
 use crate::explore::real_runs::RealRuns;
-use crate::judge::judgement::{CaseVerdict, Expected};
-use crate::judge::record::RunId;
-use crate::plan::runs_of_seed;
 #[cfg(feature = "applications")]
 use crate::subject::generated::of_seed;
 use crate::subject::references::ReferenceCache;
 use crate::subject::{Cleared, JudgedRun};
-use crate::threads::at_once;
 use aftermath_core::hosts::{Feature, RunError};
+use aftermath_judge::admission::take_turn;
+use aftermath_judge::judgement::{CaseVerdict, Expected};
+use aftermath_judge::plan::runs_of_seed;
+use aftermath_judge::record::RunId;
+use aftermath_judge::threads::at_once;
 use aftermath_record::format::step::Step;
 use aftermath_record::record::{CaseName, CaseResult, Record, Status};
 use aftermath_record::timeline::{Timeline, TracedRun};
@@ -358,7 +358,7 @@ fn seed_by_seed<'a>(
 pub fn threads(blocks: &[Block], jobs: usize) -> usize {
     let strategies = blocks.iter().filter(|block| !block.is_service());
     let inputs = strategies.map(|block| block.case.input().tuples());
-    crate::admission::threads(jobs, inputs.max().unwrap_or(0))
+    aftermath_judge::admission::threads(jobs, inputs.max().unwrap_or(0))
 }
 
 /// Runs units on so many threads. `finished` is called after each, from any thread. No unit is

@@ -3,19 +3,19 @@
 #[cfg(feature = "dataflows")]
 use crate::dataflow::{
     self,
-    drawn::drawn_case,
-    sharing,
     stepping::{PlacedCase, SteppedSubject},
     subject::StrategySubject,
 };
-use crate::judge::record::RunId;
 use crate::shrink::{self, Limits, ShrinkError, Shrunk};
 use crate::subject::generated::of_seed;
 use crate::subject::references::ReferenceCache;
 use crate::subject::{Subject, of_service};
+use aftermath_judge::record::RunId;
 use aftermath_record::format::step::Step;
 use aftermath_record::timeline::Timeline;
 use aftermath_scenario::config::{AnyCase, Scenario, Worlds};
+#[cfg(feature = "dataflows")]
+use aftermath_streams::{drawn::drawn_case, sharing};
 
 /// Calls `then` with the subject of a case, under the settings that a seed draws. `worlds` is for
 /// strategies, and `references` for services.

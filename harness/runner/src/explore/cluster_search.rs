@@ -7,14 +7,14 @@
 
 use super::fault_search::{ClusterAimer, PlannedRun, Progress, Schedule, Sightings};
 use super::real_runs::RealRuns;
-use crate::judge::record::{RunId, line_about};
-use crate::judge::signature::Signature;
 use crate::subject::generated::{NO_NODES, with_faults};
 use crate::subject::recorded::RecordedSubject;
 use crate::subject::{Cleared, JudgedRun, Subject};
 use aftermath_core::cluster::ClusterSpec;
 use aftermath_core::hosts::RunError;
 use aftermath_core::workload::OVERLAP_PPM;
+use aftermath_judge::record::{RunId, line_about};
+use aftermath_judge::signature::Signature;
 use aftermath_record::words::plural;
 use aftermath_scenario::config::{AnyCase, Scenario, ServiceCase, Swarm};
 use aftermath_scenario::write_faults;

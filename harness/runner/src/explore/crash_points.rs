@@ -1,11 +1,11 @@
 //! The crash points of a service: every send, file operation and mark of a run, with each kind of
 //! crash. A sweep makes one run for each, from the start.
 
-use crate::plan::swarm::hosts::{end, host};
 use crate::subject::activity::Activity;
 use aftermath_core::faults::{Effect, FaultEntry};
 use aftermath_core::hosts::{HostPoint, PointKind};
 use aftermath_core::sorting::sort_by_key;
+use aftermath_judge::plan::swarm::hosts::{end, host};
 use aftermath_scenario::config::{FaultAt, FaultConfig, PointNodes};
 use aftermath_systems::protocol::{MILLISECOND, Nanos};
 use std::collections::BTreeMap;

@@ -1,8 +1,6 @@
 //! Workloads on real processes. A run may not repeat, so each is written to its own folder as soon
 //! as it ends. Runs are slow, so a set-up that fails is not tried again for every seed.
 
-use crate::judge::record::{RunId, demand_of, path_word};
-use crate::plan::settled_service;
 use crate::subject::masking::mask_file;
 use crate::subject::recorded::{RecordedRun, RecordedSubject};
 use aftermath_core::check::write_json_lines;
@@ -10,6 +8,8 @@ use aftermath_core::cluster::ClusterSpec;
 use aftermath_core::computing::CHARGES_FILE;
 use aftermath_core::hash::TraceHash;
 use aftermath_core::seed::Seed;
+use aftermath_judge::plan::settled_service;
+use aftermath_judge::record::{RunId, demand_of, path_word};
 use aftermath_record::files::{jsonl, write_whole};
 use aftermath_record::history::SCENARIO;
 use aftermath_record::record::{Record, Status};

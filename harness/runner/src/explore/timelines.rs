@@ -1,9 +1,9 @@
 //! Runs again, with all messages, the runs that a report shows in pictures.
 
 use super::campaign::{Block, threads};
-use crate::admission::take_turn;
-use crate::judge::record::RunId;
-use crate::threads::at_once;
+use aftermath_judge::admission::take_turn;
+use aftermath_judge::record::RunId;
+use aftermath_judge::threads::at_once;
 use aftermath_record::record::RunIdentity;
 use aftermath_record::summary::{Report, Row};
 use aftermath_record::timeline::TracedRun;

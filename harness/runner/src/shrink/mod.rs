@@ -18,8 +18,8 @@ pub(crate) mod trials;
 pub use explanation::{ADVICE, input_noun};
 pub use tree::{TreeShrinker, document};
 
-use crate::judge::signature::Signature;
 use crate::subject::{JudgedRun, Size};
+use aftermath_judge::signature::Signature;
 use aftermath_record::record::Record;
 use aftermath_record::words::clean;
 use aftermath_record::words::status;

@@ -5,13 +5,13 @@ use super::explanation::Description;
 use super::tree::{TreeShrinker, document, reduce_list};
 use super::trials::{Reducer, Trials};
 use super::{Limits, ShrinkError, Shrunk, smallest};
-use crate::judge::record::RunId;
-use crate::plan::settled_service;
-use crate::plan::swarm::hosts::most_down;
 use crate::subject::generated::of_seed;
 use crate::subject::references::ReferenceCache;
 use crate::subject::{JudgedRun, Subject, of_service};
 use aftermath_core::seed::Seed;
+use aftermath_judge::plan::settled_service;
+use aftermath_judge::plan::swarm::hosts::most_down;
+use aftermath_judge::record::RunId;
 use aftermath_record::record::Record;
 use aftermath_record::words::{capital, plural};
 use aftermath_scenario::config::{

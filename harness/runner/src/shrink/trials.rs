@@ -3,9 +3,9 @@
 
 use super::explanation::Description;
 use super::{Limits, ShrinkError};
-use crate::judge::record::RunId;
-use crate::judge::signature::{Signature, broken_claims};
 use crate::subject::{JudgedRun, Size, Subject};
+use aftermath_judge::record::RunId;
+use aftermath_judge::signature::{Signature, broken_claims};
 use aftermath_record::grounds::Property;
 use aftermath_record::record::{Record, Status};
 use aftermath_scenario::config::{Expect, Scenario};

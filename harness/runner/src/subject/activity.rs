@@ -4,10 +4,10 @@
 use super::recorded::RecordedSubject;
 use super::references::ReferenceCache;
 use super::service::ServiceSubject;
-use crate::judge::record::RunId;
-use crate::plan::swarm::hosts::Topology;
 use aftermath_core::cluster::LEADER;
 use aftermath_core::hosts::{HostPoint, Packet, PacketKind, PointKind, Request, RunError, Survey};
+use aftermath_judge::plan::swarm::hosts::Topology;
+use aftermath_judge::record::RunId;
 use aftermath_scenario::config::{Scenario, ServiceCase};
 use aftermath_systems::protocol::Nanos;
 

@@ -3,8 +3,8 @@
 
 use super::activity::Activity;
 use super::references::ReferenceCache;
-use crate::plan::swarm::{cluster, hosts};
 use aftermath_core::seed::Seed;
+use aftermath_judge::plan::swarm::{cluster, hosts};
 use aftermath_scenario::config::{FaultConfig, Generated, Scenario, ServiceCase, ServiceConfig};
 use aftermath_scenario::{service_setting, write_faults};
 use std::borrow::Cow;

@@ -6,12 +6,12 @@
 //!
 //! A run with a workload waits for the service itself, and [`check_outage`] confirms its finding.
 
-use crate::judge::status::AfterHealing;
 use aftermath_core::hosts::{
     Capabilities, Hosts, HostsPlan, Input, OUTSIDE, PacketKind, RunResult, Sent,
 };
 use aftermath_core::operator::Damage;
 use aftermath_core::workload::{LongOutage, Recorded, WorkloadPlan};
+use aftermath_judge::status::AfterHealing;
 use aftermath_record::words::{client_error, seconds};
 use aftermath_systems::protocol::{MILLISECOND, Nanos, SECOND};
 

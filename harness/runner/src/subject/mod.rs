@@ -31,8 +31,8 @@ pub mod workload;
 
 pub use aftermath_judge::judged_run::{JudgedRun, Size};
 
-use crate::judge::record::RunId;
 use aftermath_core::hosts::RunError;
+use aftermath_judge::record::RunId;
 use aftermath_record::timeline::Timeline;
 use aftermath_scenario::Heading;
 use aftermath_scenario::config::{Scenario, ServiceCase};

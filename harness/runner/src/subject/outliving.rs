@@ -3,10 +3,10 @@
 //! The control run is the same for all seeds, faults and kept inputs of a case, so that a test pays
 //! for it once, and no verdict depends on which run asked first.
 
-use crate::plan::service_reference;
 use aftermath_core::hosts::{HostFault, HostsPlan, InjectedFault, LossControl, Request};
 use aftermath_core::seed::Seed;
 use aftermath_core::workload::WorkloadPlan;
+use aftermath_judge::plan::service_reference;
 use aftermath_scenario::config::{Kept, ServiceConfig};
 
 /// The control run copies its inputs from so many of the first ones.

@@ -1,9 +1,9 @@
 //! Reference runs of services. Cases that differ in their faults alone share them: each run
 //! of a service needs a process, and strategies do not.
 
-use crate::plan::service_reference;
 use aftermath_core::hosts::{HostsPlan, RunError, RunResult};
 use aftermath_core::seed::Seed;
+use aftermath_judge::plan::service_reference;
 use aftermath_scenario::config::{Scenario, ServiceConfig};
 use std::collections::{BTreeMap, VecDeque};
 use std::path::PathBuf;

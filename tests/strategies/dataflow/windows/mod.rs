@@ -6,8 +6,8 @@ mod naive;
 use super::{LOSS, PATH, SETTINGS, under};
 use crate::support::{Scratch, aftermath, judge, judge_logs, parse, plan, reference_of};
 use aftermath_record::record::{Checker, Record, Status, ValueClass};
-use aftermath_runner::dataflow::plan::reach::span_ns;
 use aftermath_scenario::config::Scenario;
+use aftermath_streams::plan::reach::span_ns;
 use aftermath_systems::protocol::{Field, MILLISECOND, Payload};
 
 const HOPPING: &str = "kind = 'hopping-window', size = '40ms', hop = '10ms'";

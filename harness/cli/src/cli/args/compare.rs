@@ -45,7 +45,7 @@ pub struct CompareArgs {
     pub quotes: Option<[Quotes; 2]>,
     /// Memory limit for ids and values, in MiB or as a size: 2GB
     #[arg(long, value_name = "MIB", value_parser = mebibytes,
-          default_value_t = aftermath_runner::judge::observed::MEMORY_MIB)]
+          default_value_t = aftermath_judge::observed::MEMORY_MIB)]
     pub memory: u64,
     /// Folder for compare.html, compare.md, all differences (compare.csv) and the record
     /// (compare.jsonl)

@@ -14,11 +14,11 @@ use crate::finding::{
 use aftermath_core::Registry;
 use aftermath_core::computing::CHARGES_FILE;
 use aftermath_core::finding::Archiving;
+use aftermath_judge::record::{RunId, quote};
+use aftermath_judge::signature::Signature;
 use aftermath_record::record::{Record, Status};
 use aftermath_record::success::{Completeness, decide};
 use aftermath_record::words::{self, plural};
-use aftermath_runner::judge::record::{RunId, quote};
-use aftermath_runner::judge::signature::Signature;
 use aftermath_runner::subject::recorded::RecordedSubject;
 use aftermath_scenario::config::{Scenario, ServiceCase};
 use std::fs;

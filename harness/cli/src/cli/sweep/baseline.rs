@@ -3,9 +3,9 @@
 use super::Request;
 use crate::cli::output::{UsageError, wrong};
 use crate::known_findings::{BlessedFindings, KnownFindings};
+use aftermath_judge::record::{demand_of, quote};
 use aftermath_record::record::Record;
 use aftermath_record::words::{distinct, list};
-use aftermath_runner::judge::record::{demand_of, quote};
 use aftermath_systems::options::format_duration;
 use std::collections::BTreeSet;
 

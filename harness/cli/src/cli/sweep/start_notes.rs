@@ -3,8 +3,8 @@
 use super::watch::SweepWatch;
 use crate::cli::args::{SweepArgs, When};
 use crate::cli::cpu_time;
+use aftermath_judge::record::quote;
 use aftermath_record::words::clean;
-use aftermath_runner::judge::record::quote;
 use aftermath_runner::sweep::programs::{ProgramSweep, StartSummary};
 use std::time::Duration;
 

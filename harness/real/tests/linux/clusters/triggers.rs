@@ -3,7 +3,7 @@
 use super::deterministic::Project;
 use aftermath_core::Registry;
 use aftermath_core::points::Point;
-use aftermath_runner::judge::record::RunId;
+use aftermath_judge::record::RunId;
 use aftermath_runner::subject::recorded::RecordedSubject;
 use serde_json::{Value, json};
 use std::collections::BTreeSet;

@@ -1,13 +1,13 @@
 //! Describes the shrunk run of a strategy: the pipeline, the claim, the faults and the points that
 //! machines reached.
 
-use crate::dataflow::world::machine::FaultHit;
-use crate::dataflow::world::run::RunLog;
 use crate::shrink::explanation::Description;
 use aftermath_core::sorting::sort_by_key;
 use aftermath_record::record::{Fault, Record};
 use aftermath_record::words::{self, milliseconds, plural};
 use aftermath_scenario::config::{Case, InputConfig, Pace};
+use aftermath_streams::world::machine::FaultHit;
+use aftermath_streams::world::run::RunLog;
 use aftermath_systems::planted_bugs;
 use aftermath_systems::protocol::{Nanos, NodeId, SECOND};
 use aftermath_terminal::explain::{Explanation, effects, explain};

@@ -10,21 +10,21 @@ mod explanation;
 mod operators;
 mod steps;
 
-use super::drawn::drawn_case;
-use super::plan::RunPlan;
-use super::sharing::SharedReference;
 use super::stepping::PlacedCase;
 use super::subject::StrategySubject;
-use crate::judge::record::RunId;
-use crate::judge::signature::Signature;
-use crate::plan::settled;
 use crate::shrink::explanation::Description;
 use crate::shrink::trials::{Reducer, Trials};
 use crate::shrink::{Limits, ShrinkError, Shrunk, smallest};
 use crate::subject::{JudgedRun, Subject};
 use aftermath_core::seed::Seed;
+use aftermath_judge::plan::settled;
+use aftermath_judge::record::RunId;
+use aftermath_judge::signature::Signature;
 use aftermath_scenario::config::{Case, RunConfig, Scenario, Worlds};
 use aftermath_scenario::{Heading, write};
+use aftermath_streams::drawn::drawn_case;
+use aftermath_streams::plan::RunPlan;
+use aftermath_streams::sharing::SharedReference;
 
 /// Shrinks the whole scenario of a run.
 ///

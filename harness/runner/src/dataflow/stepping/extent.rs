@@ -3,8 +3,8 @@
 //! The settings give the cycle, unless checkpoints take longer than their interval. They then repeat
 //! less often, and only a run shows how often.
 
-use crate::dataflow::world::run::RunLog;
 use aftermath_scenario::config::{FaultAt, FaultConfig, RunConfig};
+use aftermath_streams::world::run::RunLog;
 use aftermath_systems::protocol::Nanos;
 use std::ops::Range;
 

@@ -1,10 +1,10 @@
 //! The instants of a cycle at which the result of a fault may jump: checkpoints, commits, trims,
 //! the close of a window, and heartbeats whose phase is fixed. A reference run shows them.
 
-use crate::dataflow::world::run::RunLog;
 use aftermath_core::faults::{Effect, LinkEffect};
 use aftermath_scenario::config::{FaultAt, FaultConfig, RunConfig};
 use aftermath_scenario::sections::SinkKind;
+use aftermath_streams::world::run::RunLog;
 use aftermath_systems::context::next_on_grid;
 use aftermath_systems::plan::OperatorRole;
 use aftermath_systems::protocol::{InstanceId, Nanos, NodeId};

@@ -18,9 +18,9 @@
 //! longest recovery time: see `catch_up`. Behind a transactional sink, a close *at a barrier* takes the
 //! place of these two, because its results have the least time to reach their commit.
 
-use crate::dataflow::sweep::CyclePoints;
 use aftermath_judge::lag::COMMIT_TOLERANCE;
 use aftermath_scenario::config::RunConfig;
+use aftermath_streams::sweep::CyclePoints;
 use aftermath_systems::context::next_on_grid;
 use aftermath_systems::plan::OperatorRole;
 use aftermath_systems::protocol::{Nanos, NodeId};

@@ -1,9 +1,9 @@
 //! Where a step puts the fault: its instant, its target, and the phases of the timers.
 
-use crate::dataflow::world::run::RunLog;
 use aftermath_record::format::step::Step;
 use aftermath_scenario::config::{FaultAt, FaultConfig, FaultPlace, RunConfig};
 use aftermath_scenario::values::Time;
+use aftermath_streams::world::run::RunLog;
 use aftermath_systems::plan::Plan;
 use aftermath_systems::protocol::{InstanceId, Nanos};
 

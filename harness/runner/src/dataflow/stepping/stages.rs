@@ -13,7 +13,7 @@
 //! lost machine takes the messages of that point with it.
 
 use super::offsets::Close;
-use crate::dataflow::sweep::{CyclePoint, CyclePoints};
+use aftermath_streams::sweep::{CyclePoint, CyclePoints};
 use aftermath_systems::plan::OperatorRole;
 use aftermath_systems::protocol::{Nanos, NodeId};
 use std::collections::{BTreeMap, BTreeSet};

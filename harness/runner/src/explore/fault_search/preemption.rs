@@ -6,10 +6,10 @@
 
 use super::coverage::Tried;
 use super::{Budget, Run, Search, aimed};
-use crate::plan::swarm::hosts::host;
-use crate::threads::in_order;
 use aftermath_core::faults::{FaultEntry, FaultSettings};
 use aftermath_core::seed::Seed;
+use aftermath_judge::plan::swarm::hosts::host;
+use aftermath_judge::threads::in_order;
 use aftermath_scenario::config::{FaultAt, FaultConfig, Swarm};
 use aftermath_scenario::values::Time;
 use aftermath_systems::protocol::{MILLISECOND, Nanos};

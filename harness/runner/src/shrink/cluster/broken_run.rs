@@ -1,8 +1,6 @@
 //! Makes a run of a cluster, and keeps what it says about its faults and its violation.
 
 use super::schedule::{Period, Schedule};
-use crate::judge::record::RunId;
-use crate::plan::workload_run;
 use crate::subject::JudgedRun;
 use crate::subject::recorded::RecordedSubject;
 use aftermath_core::cluster::{MAJORITY, MINORITY, RANDOM};
@@ -10,6 +8,8 @@ use aftermath_core::faults::{ClusterEffect, Effect, Left};
 use aftermath_core::hosts::InjectedFault;
 use aftermath_core::seed::Seed;
 use aftermath_core::workload::{LongOutage, Recorded, WorkloadPlan};
+use aftermath_judge::plan::workload_run;
+use aftermath_judge::record::RunId;
 use aftermath_record::record::Record;
 use aftermath_scenario::config::{FaultAt, FaultConfig, Scenario, ServiceConfig};
 use aftermath_systems::protocol::{MILLISECOND, Nanos};

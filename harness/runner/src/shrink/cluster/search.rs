@@ -7,8 +7,8 @@
 use super::broken_run::BrokenRun;
 use super::schedule::{SHORTEST, Schedule};
 use super::stretches::Respite;
-use crate::judge::record::RunId;
 use crate::shrink::trials::Trials;
+use aftermath_judge::record::RunId;
 use aftermath_record::quantity::Quantity;
 use aftermath_scenario::config::ServiceConfig;
 use aftermath_scenario::{Heading, write_service};

@@ -8,9 +8,9 @@ use super::Search;
 use crate::dataflow::stepping::catch_up::CatchUp;
 use crate::dataflow::stepping::offsets::Close;
 use crate::dataflow::stepping::stages::Stages;
-use crate::dataflow::sweep::CyclePoints;
 use aftermath_record::format::step::Step;
 use aftermath_record::quantity::{Number, Quantity};
+use aftermath_streams::sweep::CyclePoints;
 use aftermath_systems::protocol::Nanos;
 
 /// The most stages at whose end a fault is tried.

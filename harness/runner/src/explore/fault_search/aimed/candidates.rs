@@ -3,8 +3,8 @@
 //! Weights compare the candidates of one [`Aim`] only.
 
 use super::moments::{Action, Message, Step, kills};
-use crate::plan::swarm::hosts::Topology;
 use aftermath_core::faults::{Effect, FaultEntry, Left, LinkEffect, Place, StorageEffect};
+use aftermath_judge::plan::swarm::hosts::Topology;
 use aftermath_record::record::Fault;
 use aftermath_scenario::config::FaultAt;
 use aftermath_systems::protocol::{MILLISECOND, Nanos};

@@ -7,12 +7,12 @@
 
 use super::candidates::Aim;
 use super::requests::{Request, requests};
-use crate::plan::swarm::hosts::{Topology, end, host};
 use crate::subject::activity::Activity;
 use aftermath_core::faults::{
     Abort, Effect, FaultEntry, FaultSettings, Left, LinkEffect, StorageEffect,
 };
 use aftermath_core::sorting::sort_by_key;
+use aftermath_judge::plan::swarm::hosts::{Topology, end, host};
 use aftermath_scenario::config::{FaultAt, FaultConfig, FaultPlace, Swarm};
 use aftermath_scenario::values::{OneOrMore, Time};
 use aftermath_systems::protocol::{MILLISECOND, Nanos, SECOND};

@@ -5,8 +5,8 @@
 
 use super::moments::steps;
 use super::{Run, Search};
-use crate::judge::signature::Signature;
-use crate::plan::swarm::hosts::host;
+use aftermath_judge::plan::swarm::hosts::host;
+use aftermath_judge::signature::Signature;
 use aftermath_scenario::config::{FaultAt, FaultConfig};
 use aftermath_scenario::values::Time;
 use aftermath_systems::protocol::MILLISECOND;

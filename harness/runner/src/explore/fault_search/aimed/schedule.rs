@@ -1,9 +1,9 @@
 //! Turns a candidate into a schedule within the fault model.
 
 use super::candidates::{Aim, Candidate};
-use crate::plan::swarm::hosts::{end, host, may_hit, most_down};
 use aftermath_core::faults::{Effect, FaultEntry, Left, LinkEffect};
 use aftermath_core::seed::Draw;
+use aftermath_judge::plan::swarm::hosts::{end, host, may_hit, most_down};
 use aftermath_scenario::config::{FaultAt, FaultConfig, FaultPlace, Swarm};
 use aftermath_scenario::values::Time;
 use aftermath_systems::protocol::{MILLISECOND, Nanos};

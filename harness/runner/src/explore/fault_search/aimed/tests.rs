@@ -1,9 +1,9 @@
 //! The schedules of a search on a made-up run, which faults do not change.
 
 use super::*;
-use crate::plan::swarm::hosts::{end, host};
 use aftermath_core::faults::Effect;
 use aftermath_core::hosts::{HostPoint, Packet, PacketKind, PointKind};
+use aftermath_judge::plan::swarm::hosts::{end, host};
 use aftermath_scenario::config::{FaultAt, FaultPlace};
 use aftermath_scenario::values::{FaultName, Time};
 

@@ -39,10 +39,6 @@ pub struct Trial {
     pub struck: Vec<AimedFault>,
 }
 
-// Earlier releases exported this name.
-#[doc(hidden)]
-pub use self::Trial as Probe;
-
 /// A fault as it happened.
 pub struct AimedFault {
     pub lasted: Range<Nanos>,

@@ -15,10 +15,10 @@
 use super::episode::{AT_ONCE, Episode};
 use super::random::{Tempo, between, pick};
 use super::sightings::Sighting;
-use crate::plan::swarm::hosts::{end, host};
 use aftermath_core::cluster::{ClusterSpec, OTHERS};
 use aftermath_core::faults::{Effect, FaultEntry, LinkEffect};
 use aftermath_core::seed::Draw;
+use aftermath_judge::plan::swarm::hosts::{end, host};
 use aftermath_scenario::config::{FaultAt, FaultConfig, FaultPlace};
 use aftermath_scenario::values::Time;
 use aftermath_systems::protocol::{MILLISECOND, Nanos};

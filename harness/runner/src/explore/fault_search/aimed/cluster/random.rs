@@ -5,13 +5,13 @@
 //! draws a tempo, and the episodes that were long enough to show something are the ones that go on.
 
 use super::episode::{AT_ONCE, Episode};
-use crate::plan::swarm::cluster::{self, Cluster};
-use crate::plan::swarm::hosts::host;
-use crate::plan::swarm::{FaultSpace, instant, part};
 use aftermath_core::cluster::{Action, ClusterSpec, RANDOM};
 use aftermath_core::faults::{ClusterEffect, Effect, FaultEntry, FaultSettings, Keeps};
 use aftermath_core::seed::{Draw, Seed};
 use aftermath_core::workload::Burst;
+use aftermath_judge::plan::swarm::cluster::{self, Cluster};
+use aftermath_judge::plan::swarm::hosts::host;
+use aftermath_judge::plan::swarm::{FaultSpace, instant, part};
 use aftermath_scenario::config::{FaultAt, FaultConfig, FaultPlace, Swarm};
 use aftermath_scenario::values::Time;
 use aftermath_systems::protocol::{MILLISECOND, Nanos, SECOND};

@@ -1,10 +1,10 @@
 //! The episodes of one run, in a row, and the faults that overlay them, within the limits of the swarm.
 
 use super::episode::{DEPTH_MAX, Episode};
-use crate::plan::swarm::hosts::{host, most_down_if};
 use aftermath_core::cluster::{Action, ClusterSpec, OPTIONAL_TARGET_WAIT_NS, STEP_NODE};
 use aftermath_core::faults;
 use aftermath_core::workload::Burst;
+use aftermath_judge::plan::swarm::hosts::{host, most_down_if};
 use aftermath_scenario::config::{FaultAt, FaultConfig, Swarm};
 use aftermath_scenario::values::Time;
 use aftermath_systems::claim::FaultKind;
