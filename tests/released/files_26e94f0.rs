@@ -89,13 +89,15 @@ fn compare_finds_the_same_differences() {
 }
 
 #[test]
-fn the_baseline_passes_and_still_notices_new_downtime() {
+fn the_baseline_notices_a_changed_value_and_passes_after_one_bless() {
     let release = release();
     let check = "check scenarios/recorded.toml --seeds 0..2 --baseline baseline.toml";
+    release.assert_asks_only_for_bless(check);
+    release.replace("baseline.toml", "\nrecovery.r1 =", "\n# recovery.r1 =");
+    let output = release.run(&format!("{check} --strategy amnesia --details")).exits(1).unwrapped();
+    assert!(output.contains("recovery.r1") && output.contains("nothing → "), "{output}");
+    release.run(&format!("{check} --bless")).exits(0);
     release.run(check).exits(0);
-    release.replace("baseline.toml", "\noutput.stopped =", "\n# output.stopped =");
-    let output = release.run(&format!("{check} --strategy amnesia")).exits(1).stdout;
-    assert!(output.contains("amnesia\n  downtime nothing → "), "{output}");
 }
 
 #[test]

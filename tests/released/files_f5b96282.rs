@@ -192,10 +192,10 @@ fn the_run_folders_of_a_killed_command_are_reported() {
 }
 
 #[test]
-fn the_baseline_passes_and_its_budget_still_applies() {
+fn the_baseline_has_no_changed_value_and_its_budget_still_applies() {
     let release = release();
     let check = "check scenarios/small/strategies.toml --baseline baseline.toml";
-    release.run(check).exits(0);
+    release.assert_asks_only_for_bless(check);
     release.replace("baseline.toml", "output.stopped.p99 <= 1s", "output.stopped.p99 <= 1ms");
     let output = release.run(&format!("{check} --strategy active-standby")).exits(1).stdout;
     assert!(output.contains("output.stopped.p99"), "{output}");

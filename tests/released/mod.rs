@@ -59,6 +59,14 @@ impl Release {
         finish(program)
     }
 
+    /// Asserts that a `check` against a baseline of format 1 or 2 finds no changed value, and asks
+    /// for `--bless`.
+    #[track_caller]
+    fn assert_asks_only_for_bless(&self, check: &str) {
+        let printed = self.run(&format!("{check} --details")).exits(1).unwrapped();
+        assert!(printed.contains("run once with --bless") && !printed.contains('→'), "{printed}");
+    }
+
     fn read(&self, file: &str) -> String {
         fs::read_to_string(self.0.at(file)).unwrap_or_else(|error| panic!("{file}: {error}"))
     }

@@ -1,5 +1,5 @@
-//! Baselines of format 2 are compared by the definitions under which they were written, and their
-//! budgets by today's. A time of zero is told apart from an unknown one.
+//! Baselines of format 2 ask for one `--bless`, and their other values are compared until then.
+//! A time of zero is told apart from an unknown one.
 
 use super::{bless, check, read};
 use crate::support::{SMALL, Scratch, aftermath, campaign, parse};
@@ -28,8 +28,12 @@ fn a_case_keeps_its_definitions_until_it_is_blessed() {
         old = old.replace(zero, &format!("{name} = \"nothing\""));
     }
     scratch.write("baseline.toml", &old);
-    let note = "compared by earlier definitions until --bless: output.normal_again, output.stopped";
-    assert_eq!(check(&path, &baseline, &[]).exits(0).unwrapped(), note);
+    let asked = |options: &[&str]| {
+        let printed = check(&path, &baseline, options).exits(1).unwrapped();
+        assert!(!printed.contains('→'), "{printed}");
+        printed.matches("run once with --bless").count()
+    };
+    assert_eq!(asked(&["--details", "--fail-on", "regression"]), 2);
 
     check(&path, &baseline, &["--bless", "--strategy", "active-standby"]).exits(0);
     let rows = |text: &str| Baseline::parse(text).unwrap().rows.into_values().collect::<Vec<_>>();
@@ -37,7 +41,7 @@ fn a_case_keeps_its_definitions_until_it_is_blessed() {
     assert!(mixed.contains("[baseline]\nformat = 3\n"), "{mixed}");
     assert_eq!(rows(&mixed), [rows(&current).remove(0), rows(&old).remove(1)]);
     assert_eq!(rows(&mixed)[1].definitions, Definitions::Earlier);
-    assert_eq!(check(&path, &baseline, &[]).exits(0).unwrapped(), note);
+    assert_eq!(asked(&["--details"]), 1);
     bless(&path, &baseline).exits(0);
     assert_eq!(read(&baseline), current);
 

@@ -6,7 +6,7 @@ use super::noise::{Machines, has_grown};
 use super::tolerance::Tolerance;
 use super::value::{HASHES, PROBE, Value, is_held, quantity, shown, title, unit};
 use super::verdict::{agree_on_no_findings, read_guarantee};
-use super::{Definitions, Row, Rows, Run};
+use super::{Definitions, Row, Rows, Run, upgrade};
 use aftermath_record::quantity::{Number, Quantity, Unit};
 use aftermath_record::record::{CaseName, ValueClass};
 use aftermath_record::words::{amount, distinct, in_unit, plural, seed_name, share};
@@ -18,6 +18,9 @@ const NAMED: usize = 3;
 
 /// Runs of a change that are named, if all changed alike.
 const LISTED: usize = 8;
+
+const NEEDS_BLESSING: &str = "downtime and recovery time cannot be compared, because an earlier \
+    release defined them differently; run once with --bless";
 
 /// One thing that is another than in the baseline.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -86,7 +89,6 @@ pub fn compare(compared: &Compared) -> Vec<Change> {
         let text = "gone: it is in the baseline and was not run".to_string();
         changes.push(Change::of_case(name, text, Effect::Unclear));
     }
-    let mut redefined = BTreeSet::new();
     for (name, row) in *now {
         match before.get(name) {
             None => {
@@ -94,11 +96,11 @@ pub fn compare(compared: &Compared) -> Vec<Change> {
                 changes.push(Change::of_case(name, text, Effect::Unclear));
             }
             Some(old) if old.definitions == Definitions::Earlier => {
-                let as_before = row.under_earlier_definitions();
-                changes.extend(of_row(name, old, &as_before, tolerances));
-                let is_redefined =
-                    |name: &&String| as_before.values.get(*name) != row.values.get(*name);
-                redefined.extend(old.values.keys().filter(is_redefined).map(String::as_str));
+                let (old, row, has_redefined) = upgrade::comparable(old, row);
+                changes.extend(of_row(name, &old, &row, tolerances));
+                if has_redefined {
+                    changes.push(Change::of_case(name, NEEDS_BLESSING.into(), Effect::Unclear));
+                }
             }
             Some(old) => match old.by_seed(old).zip(row.by_seed(old)) {
                 Some((old, row)) => changes.extend(of_row(name, &old, &row, tolerances)),
@@ -108,11 +110,6 @@ pub fn compare(compared: &Compared) -> Vec<Change> {
     }
     changes.extend(new_quantities(before, now));
     changes.extend(new_steps(before, now));
-    if !redefined.is_empty() {
-        let names = Vec::from_iter(redefined).join(", ");
-        let text = format!("compared by earlier definitions until --bless: {names}");
-        changes.push(Change::note(text));
-    }
     changes
 }
 

@@ -40,7 +40,7 @@ impl FailOn {
 /// What a change amounts to, from the mildest on.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum Effect {
-    /// No stored number differs: a different hash, or a new or redefined quantity.
+    /// No stored number differs: a different hash, or a new quantity.
     Note,
     Tolerated,
     /// A change of a quantity that follows from others, or of a time by one poll.

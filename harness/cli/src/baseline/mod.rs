@@ -8,7 +8,6 @@
 mod budget;
 mod changes;
 mod digest;
-mod earlier;
 mod effect;
 mod file;
 mod lines;
@@ -67,19 +66,12 @@ pub type Settings = BTreeMap<String, String>;
 pub type Values = BTreeMap<String, Vec<Value>>;
 
 /// The definitions of downtime and recovery time that the values of a row follow.
-#[derive(Clone, PartialEq, Eq, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub enum Definitions {
     /// Those of formats 1 and 2. A row keeps them until its case is run with `--bless`.
     Earlier,
-    /// Today's. A row that was just measured also has its values under the earlier ones, which are
-    /// never stored.
-    Current { earlier: Values },
-}
-
-impl Default for Definitions {
-    fn default() -> Definitions {
-        Definitions::Current { earlier: Values::new() }
-    }
+    #[default]
+    Current,
 }
 
 pub type Rows = BTreeMap<CaseName, Row>;
@@ -87,30 +79,17 @@ pub type Rows = BTreeMap<CaseName, Row>;
 impl Row {
     /// That of a block, of all its runs in their order.
     pub fn of(block: &Block, records: &[&Record]) -> Row {
-        let definitions = Definitions::Current { earlier: by_name(records, earlier::values) };
-        let values = by_name(records, value::values);
+        let values = by_name(records);
         let settings = settings::of(records);
         let noise = Noise::of(block.case, records);
         Row {
             seeds: block.seeds.clone(),
             strata: block.strata,
             values,
-            definitions,
+            definitions: Definitions::Current,
             settings,
             noise,
         }
-    }
-
-    /// The row as a release with the earlier definitions would have measured it.
-    fn under_earlier_definitions(&self) -> Row {
-        let mut row = Row { definitions: Definitions::Earlier, ..self.clone() };
-        for value in row.values.values_mut().flatten().filter(|value| **value == Value::Unknown) {
-            *value = Value::Nothing;
-        }
-        if let Definitions::Current { earlier } = &self.definitions {
-            row.values.extend(earlier.clone());
-        }
-        row
     }
 
     /// The most CPU time that the times of one of its runs leave out, if that is much.
@@ -148,10 +127,10 @@ impl Row {
     }
 }
 
-fn by_name(records: &[&Record], read: fn(&Record) -> Vec<(String, Value)>) -> Values {
+fn by_name(records: &[&Record]) -> Values {
     let mut values = Values::new();
     for (nth, record) in records.iter().enumerate() {
-        for (name, value) in read(record) {
+        for (name, value) in value::values(record) {
             // Earlier runs may lack a quantity.
             values.entry(name).or_insert_with(|| vec![Value::Nothing; nth]).push(value);
         }

@@ -38,6 +38,22 @@ const GUARANTEES: [(&str, bool, bool, ValueClass); 11] = [
     ("gap + duplicates, diverges", true, true, Diverges),
 ];
 
+/// Formats 1 and 2 measured these over all outputs together, which hides an outage of some keys.
+const REDEFINED: [&str; 3] = ["output.stopped", "output.normal_again", "downtime.after_healing"];
+
+/// A row of format 1 or 2 and one of today, reduced to what they have in common. The third value
+/// says whether the first had times that cannot be compared.
+pub fn comparable(earlier: &Row, today: &Row) -> (Row, Row, bool) {
+    let (mut common, mut today) = (earlier.clone(), today.clone());
+    common.values.retain(|name, _| !REDEFINED.contains(&name.as_str()));
+    // Those formats did not tell an unknown value from a missing one.
+    for value in today.values.values_mut().flatten().filter(|value| **value == Value::Unknown) {
+        *value = Value::Nothing;
+    }
+    let has_redefined = common.values.len() < earlier.values.len();
+    (common, today, has_redefined)
+}
+
 pub fn from_format_1(row: &mut Row) {
     let mut measured = OPTIONAL.to_vec();
     // Only ab02119 stored this quantity.
