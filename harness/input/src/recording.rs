@@ -5,10 +5,11 @@ use crate::symbols::{self, Symbols};
 use aftermath_core::hash::TraceHash;
 use aftermath_systems::pipelines::{Column, ColumnType};
 use aftermath_systems::protocol::{Field, Symbol};
+use aftermath_tables::clock::EPOCH;
 use aftermath_tables::diagnostic::{Diagnostic, Problem, whole};
 use aftermath_tables::files::Unread;
 use aftermath_tables::{Layout, Row, meaning};
-use chrono::NaiveDateTime;
+use jiff::civil::DateTime;
 use std::hash::Hash;
 use std::path::{Path, PathBuf};
 
@@ -143,8 +144,8 @@ fn field(kind: ColumnType, value: &str, symbols: &mut Symbols) -> Result<Field, 
 /// Minutes from 1970-01-01T00:00 to an instant `YYYY-MM-DDTHH:MM`, without a zone.
 fn minute(text: &str) -> Option<i64> {
     const FORM: &str = "%Y-%m-%dT%H:%M";
-    let instant = NaiveDateTime::parse_from_str(text, FORM).ok()?;
+    let instant = DateTime::strptime(FORM, text).ok()?;
     // The parser also takes numbers without their leading zeros.
-    let is_exact = instant.format(FORM).to_string() == text;
-    is_exact.then(|| instant.and_utc().timestamp() / 60)
+    let is_exact = instant.strftime(FORM).to_string() == text;
+    is_exact.then(|| instant.duration_since(EPOCH).as_mins())
 }

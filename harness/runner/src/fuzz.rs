@@ -8,7 +8,7 @@ use aftermath_scenario::formulas::written::evaluate;
 use aftermath_scenario::parameter::Amount;
 use aftermath_tables::clock::{self, Clock, Stamp};
 use aftermath_tables::number::{self, Decimal};
-use chrono::DateTime;
+use jiff::SignedDuration;
 use std::collections::BTreeMap;
 use std::fmt::Debug;
 
@@ -35,11 +35,10 @@ fn timestamp(text: &str, column: &mut Clock) {
     assert_eq!(stamp, Clock::default().read(text), "earlier rows change the meaning of {text:?}");
     match stamp {
         Ok(Stamp::Date(ns)) => {
-            let seconds = i64::try_from(ns.div_euclid(1_000_000_000)).expect("a year has 4 digits");
-            let instant = DateTime::from_timestamp(seconds, ns.rem_euclid(1_000_000_000) as u32);
-            let written = instant.expect("a year has 4 digits").to_rfc3339();
-            // The leap second at the end of 9999 lies in the next year.
-            if !written.starts_with('+') {
+            // An offset can move an instant out of the years with four digits.
+            let instant = clock::EPOCH.checked_add(SignedDuration::from_nanos_i128(ns)).ok();
+            if let Some(instant) = instant.filter(|instant| instant.year() >= 1000) {
+                let written = format!("{instant}Z");
                 assert_eq!(Clock::default().read(&written), Ok(Stamp::Date(ns)), "{text:?}");
             }
         }
@@ -166,9 +165,11 @@ mod tests {
             date in select(&["%Y-%m-%dT", "%Y-%m-%d ", "%Y/%m/%d ", "%d.%m.%Y ", "%-d.%-m.%Y "][..]),
             zone in select(&["%z", "%:z", " %z"][..]),
         ) {
-            let offset = chrono::FixedOffset::east_opt(60 * east_minutes).unwrap();
-            let local = DateTime::from_timestamp(seconds, ms * 1_000_000).unwrap().with_timezone(&offset);
-            let text = local.format(&format!("{date}%H:%M:%S%.f{zone}")).to_string();
+            let offset = jiff::tz::Offset::from_seconds(60 * east_minutes).unwrap();
+            let instant = jiff::Timestamp::new(seconds, ms as i32 * 1_000_000).unwrap();
+            let mut local = jiff::fmt::strtime::BrokenDownTime::from(offset.to_datetime(instant));
+            local.set_offset(Some(offset));
+            let text = local.to_string(format!("{date}%H:%M:%S%.f{zone}")).unwrap();
             let ns = i128::from(seconds) * 1_000_000_000 + i128::from(ms) * 1_000_000;
             prop_assert_eq!(Clock::default().read(&text), Ok(Stamp::Date(ns)), "{}", text);
         }

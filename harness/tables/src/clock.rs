@@ -2,7 +2,14 @@
 
 use crate::diagnostic::Problem;
 use crate::number::Decimal;
-use chrono::{DateTime, Datelike, NaiveDate, NaiveDateTime, Utc};
+use jiff::civil::{Date, DateTime};
+use jiff::fmt::strtime::BrokenDownTime;
+use jiff::fmt::temporal::Pieces;
+use jiff::tz::Offset;
+use std::borrow::Cow;
+
+/// The instant from which Unix time counts.
+pub const EPOCH: DateTime = DateTime::constant(1970, 1, 1, 0, 0, 0, 0);
 
 /// The instant of an event.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -55,14 +62,15 @@ impl Clock {
     /// # Errors
     /// A text that is no time, with the remedy.
     pub fn read(&mut self, text: &str) -> Result<Stamp, Problem> {
-        if let Some(ns) = standard(text) {
+        let rounded = &*to_nanoseconds(text);
+        if let Some(ns) = standard(rounded) {
             return Ok(Stamp::Date(ns));
         }
         if let Some(number) = Decimal::parse(text, 9) {
             return Ok(Stamp::Number(number.with(9)));
         }
-        let utc = text.strip_suffix("UTC").or(text.strip_suffix("GMT")).map(str::trim_end);
-        let plain = &utc.unwrap_or(text).replacen('T', " ", 1);
+        let utc = rounded.strip_suffix("UTC").or(rounded.strip_suffix("GMT")).map(str::trim_end);
+        let plain = &utc.unwrap_or(rounded).replacen('T', " ", 1);
         let forms = std::iter::once(self.last).chain(0..FORMS.len());
         for form in forms {
             if let Some(ns) = date(plain, FORMS[form]) {
@@ -74,37 +82,46 @@ impl Clock {
     }
 }
 
-/// RFC 3339, also without a zone or with that of PostgreSQL (`+01`). Its parser is ten times as fast
-/// as that of the other forms.
+/// Drops the decimals of a second beyond the ninth. Trino and Db2 write twelve.
+fn to_nanoseconds(text: &str) -> Cow<'_, str> {
+    let Some(point) = text.bytes().rposition(|byte| byte == b'.') else { return text.into() };
+    let end = point + 1 + text[point + 1..].bytes().take_while(u8::is_ascii_digit).count();
+    if end <= point + 10 {
+        text.into()
+    } else {
+        [&text[..point + 10], &text[end..]].concat().into()
+    }
+}
+
+/// RFC 3339, also without a zone or with that of PostgreSQL (`+01`).
 fn standard(text: &str) -> Option<i128> {
-    let missing = match text.as_bytes().get(19..)? {
-        [.., b'Z'] | [.., b'+' | b'-', _, _, b':', _, _] => "",
-        [.., b'+' | b'-', _, _] => ":00",
-        _ => "Z",
-    };
-    let text = if missing.is_empty() { text } else { &[text, missing].concat() };
-    since_1970(DateTime::parse_from_rfc3339(text).ok()?.to_utc())
+    if text.len() < 19 || text.as_bytes()[4] != b'-' {
+        return None;
+    }
+    let pieces = Pieces::parse(text).ok()?;
+    // The name of a zone, as in `[Europe/Paris]`, means nothing without a database of zones.
+    let implied = pieces.time_zone_annotation().is_none().then_some(Offset::UTC);
+    since_1970(pieces.date().to_datetime(pieces.time()?), pieces.to_numeric_offset().or(implied)?)
 }
 
 fn date(text: &str, form: &str) -> Option<i128> {
-    let instant = if form.contains("%H") {
-        let local = NaiveDateTime::parse_from_str(text, form).map(|local| local.and_utc());
-        local.or_else(|_| {
-            DateTime::parse_from_str(text, &format!("{form}%#z")).map(|zoned| zoned.to_utc())
-        })
-    } else {
-        NaiveDate::parse_from_str(text, form)
-            .map(|date| date.and_time(Default::default()).and_utc())
+    let (parts, length) = BrokenDownTime::parse_prefix(form, text).ok()?;
+    let zone = &text[length..];
+    let offset = match zone.trim_start() {
+        _ if zone.is_empty() => Offset::UTC,
+        _ if parts.hour().is_none() => return None,
+        "Z" | "z" => Offset::UTC,
+        zone => {
+            ["%z", "%:::z"].iter().find_map(|it| BrokenDownTime::parse(it, zone).ok())?.offset()?
+        }
     };
-    since_1970(instant.ok()?)
+    since_1970(parts.to_datetime().ok()?, offset)
 }
 
 /// In ns. A year of two digits would be one of antiquity, and is rejected.
-fn since_1970(instant: DateTime<Utc>) -> Option<i128> {
-    let seconds = instant.timestamp();
-    let ns = instant.timestamp_subsec_nanos();
-    let is_plausible = (1000..10_000).contains(&instant.year());
-    is_plausible.then(|| i128::from(seconds) * 1_000_000_000 + i128::from(ns))
+fn since_1970(local: DateTime, offset: Offset) -> Option<i128> {
+    let ns = local.duration_since(EPOCH).as_nanos() - i128::from(offset.seconds()) * 1_000_000_000;
+    (local.year() >= 1000).then_some(ns)
 }
 
 fn problem(text: &str) -> Problem {
@@ -133,10 +150,8 @@ pub fn is_date_in_digits(stamp: Stamp) -> bool {
     let number = billionths / 1_000_000_000;
     let rest = billionths % 1_000_000_000;
     let text = number.to_string();
-    let is_date = |date: &str| {
-        ("19000101".."21000101").contains(&date)
-            && NaiveDate::parse_from_str(date, "%Y%m%d").is_ok()
-    };
+    let is_date =
+        |date: &str| ("19000101".."21000101").contains(&date) && date.parse::<Date>().is_ok();
     // With hours, minutes, seconds and milliseconds.
     let limits = [24, 60, 60];
     let is_time = |(nth, limit)| {
@@ -182,6 +197,8 @@ mod tests {
             "2024-03-05 14:30:00 UTC",
             "2024-03-05 15:30:00+01",
             "2024-03-05 14:30:00",
+            "2024-03-05 14:30:00.000000000999",
+            "2024-03-05T15:30:00+01:00[Europe/Paris]",
             "2024-03-05T14:30",
             "2024/03/05 14:30",
             "05.03.2024 14:30",
@@ -204,7 +221,14 @@ mod tests {
         let (message, help) = told("03/05/2024 2:30 PM");
         assert!(message.contains("either number could be the month"), "{message}");
         assert!(help.contains("year first"), "{help}");
-        for text in ["05.03.24 14:30", "2024-02-30", "2024-03-05T25:00", "noon", "2024-03"] {
+        for text in [
+            "2024-03-05T14:30:00[Europe/Paris]",
+            "05.03.24 14:30",
+            "2024-02-30",
+            "2024-03-05T25:00",
+            "noon",
+            "2024-03",
+        ] {
             assert!(told(text).0.ends_with("is not a timestamp"), "{text}");
         }
     }

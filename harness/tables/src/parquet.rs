@@ -1,10 +1,12 @@
 //! Parquet as JSON Lines, one line per row, so that paths and values work as in any other file.
 
+use crate::clock::EPOCH;
 use crate::decode::{CHUNK, Chunks, PARQUET};
 use crate::diagnostic::Problem;
 use crate::meaning::quote;
 use crate::progress::Progress;
-use chrono::DateTime;
+use jiff::SignedDuration;
+use jiff::civil::DateTime;
 use parquet::basic::{ConvertedType, LogicalType, Repetition, TimeUnit, Type as Physical};
 use parquet::column::reader::{ColumnReaderImpl, get_typed_column_reader};
 use parquet::data_type::Int96Type;
@@ -231,8 +233,8 @@ impl Rows {
             Field::Long(ns) if matches!(logical, Some(LogicalType::Time(_))) => {
                 time(i128::from(*ns), out)
             }
-            Field::Date(days) => match DateTime::from_timestamp(i64::from(*days) * 86_400, 0) {
-                Some(day) => quote(&day.date_naive().to_string(), out),
+            Field::Date(days) => match after_1970(i64::from(*days) * 86_400) {
+                Some(day) => quote(&day.date().to_string(), out),
                 None => *out += &days.to_string(),
             },
             Field::TimeMillis(ms) => time(i128::from(*ms) * 1_000_000, out),
@@ -273,10 +275,14 @@ fn is_in_nanoseconds(logical: Option<&LogicalType>) -> bool {
 /// Appends an instant as SQL writes it, or as a number if it is beyond the calendar.
 fn instant(ns: i128, out: &mut String) {
     let seconds = i64::try_from(ns.div_euclid(SECOND)).ok();
-    match seconds.and_then(|seconds| DateTime::from_timestamp(seconds, 0)) {
-        Some(instant) => quote(&format!("{}{}", instant.naive_utc(), fraction(ns)), out),
+    match seconds.and_then(after_1970) {
+        Some(instant) => quote(&format!("{}{}", instant.strftime("%F %T"), fraction(ns)), out),
         None => *out += &ns.to_string(),
     }
+}
+
+fn after_1970(seconds: i64) -> Option<DateTime> {
+    EPOCH.checked_add(SignedDuration::from_secs(seconds)).ok()
 }
 
 /// Appends a time of day.

@@ -11,6 +11,7 @@
 //! | `pending`, or an empty text | any | itself | none |
 
 use crate::ids::{NIL_UUID, random_id_length, uuid_length};
+use jiff::civil::{DateTime, date};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 
@@ -44,9 +45,6 @@ const TIME_LENGTHS: [usize; 7] = [10, 13, 16, 19, 14, 17, 20];
 /// The start of a Julian day of this century, as SQLite writes it, and that of 1 January 1970.
 const JULIAN_DAY: &str = "24ddddd.d";
 const JULIAN_DAY_OF_1970: f64 = 2_440_587.5;
-
-/// The days from 1 March of the year 0.
-const DAYS_UNTIL_1970: i64 = 719_468;
 
 /// The shortest cell that is taken for a token in base64.
 const TOKEN_LENGTH_MIN: usize = 16;
@@ -189,20 +187,15 @@ fn seconds(text: &str) -> Option<i64> {
         let day: f64 = text[..number_length(text)].parse().ok()?;
         return Some(((day - JULIAN_DAY_OF_1970) * 86_400.0).round() as i64);
     }
-    let number = |start: usize, digits: usize| text.get(start..start + digits)?.parse::<i64>().ok();
     if !starts_like(text, "dddd-dd-dd") {
         let is_unix_time = [10, 13, 16, 19].contains(&length_of(text, |c| c.is_ascii_digit()));
-        return number(0, 10).filter(|_| is_unix_time);
+        return text.get(..10)?.parse().ok().filter(|_| is_unix_time);
     }
     if !starts_like(text.get(11..)?, "dd:dd") {
         return None;
     }
-    // A year that starts in March has its leap day at its end.
-    let month = (number(5, 2)? + 9) % 12;
-    let year = number(0, 4)? - month / 10;
-    let day_of_year = (153 * month + 2) / 5 + number(8, 2)? - 1;
-    let days = 365 * year + year / 4 - year / 100 + year / 400 + day_of_year - DAYS_UNTIL_1970;
-    Some(((days * 24 + number(11, 2)?) * 60 + number(14, 2)?) * 60)
+    let minute: DateTime = format!("{}T{}", &text[..10], &text[11..16]).parse().ok()?;
+    Some(minute.duration_since(date(1970, 1, 1).at(0, 0, 0, 0)).as_secs())
 }
 
 /// The length of the number at the start of a text, with its fraction, its exponent and its unit.

@@ -142,7 +142,7 @@ impl Stored {
 }
 
 fn nanoseconds_of(date: &str) -> Option<i64> {
-    chrono::DateTime::parse_from_rfc3339(date).ok()?.timestamp_nanos_opt()
+    date.parse::<jiff::Timestamp>().ok()?.as_nanosecond().try_into().ok()
 }
 
 pub fn is_digest(text: &str) -> bool {
