@@ -3,23 +3,10 @@
 /// A command can hold a quoted script, and that another one. Deeper quotes stay in their words.
 const SCRIPT_DEPTH_MAX: usize = 3;
 
-/// The words of a text as Compose and a shell split it: quotes keep spaces in a word, and are removed.
+/// The words of a text as Compose and a shell split it. A text with an open quote is one word.
 pub fn split(text: &str) -> Vec<String> {
-    let mut words = Vec::new();
-    let mut word = String::new();
-    let mut open_quote = None;
-    for character in text.chars() {
-        if open_quote == Some(character) {
-            open_quote = None;
-        } else if open_quote.is_none() && matches!(character, '"' | '\'') {
-            open_quote = Some(character);
-        } else if open_quote.is_none() && character.is_ascii_whitespace() {
-            words.push(std::mem::take(&mut word));
-        } else {
-            word.push(character);
-        }
-    }
-    words.push(word);
+    let mut words = shlex::split(text).unwrap_or_else(|| vec![text.to_string()]);
+    // A backslash at the end of a line leaves an empty word.
     words.retain(|word| !word.is_empty());
     words
 }
@@ -46,4 +33,17 @@ pub fn with_scripts_split(mut words: Vec<(String, usize)>) -> Vec<(String, usize
 
 fn is_one_option(word: &str) -> bool {
     word.contains('=') && !word.split_ascii_whitespace().skip(1).any(|rest| rest.starts_with('-'))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_script_can_have_backslashes_and_comments() {
+        let script = "# don't use -Dmode=none\nrun -Dinterval=10\\ s \\\n  -Dname=\\\"a";
+        let words = with_scripts_split(vec![(script.to_string(), 0)]);
+        let words = Vec::from_iter(words.iter().map(|(word, _)| word.as_str()));
+        assert_eq!(words, ["run", "-Dinterval=10 s", "-Dname=\"a"]);
+    }
 }
