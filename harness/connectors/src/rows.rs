@@ -13,22 +13,11 @@ pub use aftermath_core::application::cells::{
 
 /// What a program has written, as UTF-8 and without the byte order marks that some programs put
 /// before the first line of each start. Such a mark would make one row differ from its copies.
-/// Without a mark, UTF-16 and UTF-32 show in the zeros of their first characters. A file can be
-/// torn anywhere, so half a character is replaced, and is no error.
+/// A file can be torn anywhere, so half a character of UTF-16 is replaced, and is no error.
 pub fn decoded(bytes: &[u8]) -> Cow<'_, [u8]> {
     let bytes = match bytes {
-        [0xff, 0xfe, 0, 0, ..] | [1..=255, 0, 0, 0, 1..=255, 0, 0, 0, ..] => {
-            Cow::Owned(from_utf32(bytes, u32::from_le_bytes))
-        }
-        [0, 0, 0xfe, 0xff, ..] | [0, 0, 0, 1..=255, 0, 0, 0, 1..=255, ..] => {
-            Cow::Owned(from_utf32(bytes, u32::from_be_bytes))
-        }
-        [0xff, 0xfe, ..] | [1..=255, 0, 1..=255, 0, ..] => {
-            Cow::Owned(from_utf16(bytes, u16::from_le_bytes))
-        }
-        [0xfe, 0xff, ..] | [0, 1..=255, 0, 1..=255, ..] => {
-            Cow::Owned(from_utf16(bytes, u16::from_be_bytes))
-        }
+        [0xff, 0xfe, ..] => Cow::Owned(String::from_utf16le_lossy(bytes).into_bytes()),
+        [0xfe, 0xff, ..] => Cow::Owned(String::from_utf16be_lossy(bytes).into_bytes()),
         _ => Cow::Borrowed(bytes),
     };
     let mark = BYTE_ORDER_MARK.as_bytes();
@@ -37,22 +26,6 @@ pub fn decoded(bytes: &[u8]) -> Cow<'_, [u8]> {
     }
     let lines = bytes.split_inclusive(|byte| *byte == b'\n');
     lines.flat_map(|line| line.strip_prefix(mark).unwrap_or(line)).copied().collect()
-}
-
-fn from_utf16(bytes: &[u8], unit: fn([u8; 2]) -> u16) -> Vec<u8> {
-    let (pairs, half) = bytes.as_chunks();
-    let units: Vec<u16> = pairs.iter().copied().map(unit).collect();
-    let mut text = String::from_utf16_lossy(&units);
-    if !half.is_empty() {
-        text.push(char::REPLACEMENT_CHARACTER);
-    }
-    text.into_bytes()
-}
-
-fn from_utf32(bytes: &[u8], unit: fn([u8; 4]) -> u32) -> Vec<u8> {
-    let letter = |bytes: &[u8]| char::from_u32(unit(bytes.try_into().ok()?));
-    let letters = bytes.chunks(4).map(|bytes| letter(bytes).unwrap_or(char::REPLACEMENT_CHARACTER));
-    letters.collect::<String>().into_bytes()
 }
 
 /// One row for each line that is not blank. A last line without its end counts too. A carriage

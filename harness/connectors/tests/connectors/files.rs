@@ -88,17 +88,12 @@ fn patterns_match_in_the_order_of_paths_and_skip_hidden_files() {
 }
 
 #[test]
-fn utf16_and_utf32_are_read_without_a_mark_too() {
-    let text = "id,who\r\n1,Zoë\r\n";
-    let encodings: [Vec<u8>; 4] = [
-        text.encode_utf16().flat_map(u16::to_le_bytes).collect(),
-        text.encode_utf16().flat_map(u16::to_be_bytes).collect(),
-        text.chars().map(u32::from).flat_map(u32::to_le_bytes).collect(),
-        text.chars().map(u32::from).flat_map(u32::to_be_bytes).collect(),
-    ];
-    for bytes in encodings {
-        assert_eq!(rows_of("a.csv", &bytes), "id=1 who=Zoë", "{bytes:?}");
-    }
+fn lines_in_an_unknown_encoding_stay_apart() {
+    let of = |text: &str| {
+        rows_of("a.log", Vec::from_iter(text.encode_utf16().flat_map(u16::to_be_bytes)))
+    };
+    assert_eq!(of("Zoë\nZoé\n").split(" | ").count(), 2);
+    assert_ne!(of("Zoë\n"), of("Zoé\n"));
 }
 
 #[test]
