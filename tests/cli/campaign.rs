@@ -352,9 +352,7 @@ fn ctrl_c_writes_the_finished_runs_and_says_how_to_continue() {
     while lines() < 3 {
         std::thread::yield_now();
     }
-    let mut shell = support::command("sh");
-    shell.arg("-c").arg(format!("kill -INT {}", child.id()));
-    finish(shell).exits(0);
+    support::signals::send("INT", &child);
     let ended = child.wait_with_output().expect("the program ends");
     let stderr = String::from_utf8(ended.stderr).expect("the output is UTF-8");
     assert_eq!(ended.status.code(), Some(130), "{stderr}");

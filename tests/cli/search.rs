@@ -2,12 +2,11 @@
 //! reports if there is no such value, or more than one.
 
 use crate::support;
-use crate::support::{PROGRAM, Ran, SMALL, Scratch, aftermath, command, files_of, finish};
+use crate::support::{PROGRAM, Ran, SMALL, Scratch, aftermath, command, files_of};
 use aftermath_core::Registry;
 use aftermath_systems::options::parse_duration;
 use serde_json::Value;
 use std::path::Path;
-use std::process::Stdio;
 
 /// Files that a search writes.
 const FILES: [&str; 5] =
@@ -216,39 +215,13 @@ fn an_interrupted_search_writes_its_finished_runs() {
     let scratch = Scratch::new("search-ended");
     let path = pinned(&scratch, PAUSE);
     let out = scratch.at("out");
-    let ended = |after_ms: u64| {
-        let mut command = command(PROGRAM);
-        command.args(["search", &path, "--out", &out, "--seeds", "0..300", "--steps", "40"]);
-        command.args(["--parameter", "fault.0.for", "--from", "5ms", "--to", "85ms"]);
-        let command = command.args(["--strategy", "amnesia"]).stdout(Stdio::null());
-        let mut child = command.spawn().expect("the program can be started");
-        let mut shell = support::command("sh");
-        let after_s = after_ms as f64 / 1e3;
-        shell.arg("-c").arg(format!("sleep {after_s}; kill -TERM {}", child.id()));
-        finish(shell);
-        let code = child.wait().expect("the program ends").code();
-        // The search was complete, interrupted, or killed before it handled signals.
-        assert!(matches!(code, Some(0 | 130) | None), "{code:?}");
-        let files = files_of_any(&out);
-        // Either all files are written or none, and no empty folder is left.
-        assert!(files.is_empty() != Path::new(&out).exists(), "{files:?}");
-        assert!(files.is_empty() || files == FILES, "{files:?}");
-        let partly = code == Some(130) && !files.is_empty();
-        let _ = std::fs::remove_dir_all(&out);
-        partly
-    };
-    // The duration of a run is unknown, so several times are tried: one of them interrupts the
-    // search half-way.
-    assert!((0..9).any(|doubled| ended(50 << doubled)), "no search was interrupted half-way");
-}
-
-/// Names of the files in a folder, if it is there.
-#[cfg(unix)]
-fn files_of_any(folder: &str) -> Vec<String> {
-    if !Path::new(folder).exists() {
-        return Vec::new();
-    }
-    files_of(folder).into_iter().map(|(name, _)| name).collect()
+    let mut command = command(PROGRAM);
+    command.args(["search", &path, "--out", &out, "--seeds", "0..300", "--steps", "40"]);
+    command.args(["--parameter", "fault.0.for", "--from", "5ms", "--to", "85ms"]);
+    let child = command.args(["--strategy", "amnesia", "--jobs", "1"]).spawn().unwrap();
+    let ran = support::signals::send_after("300/12300 runs\n", "TERM", child).exits(130);
+    ran.complains("partial results were written");
+    assert_eq!(Vec::from_iter(files_of(&out).into_iter().map(|(name, _)| name)), FILES);
 }
 
 mod wide {

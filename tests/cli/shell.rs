@@ -1,7 +1,7 @@
 //! The program in its environment: signals, full disks, closed pipes, colours, completions, and
 //! reports made from existing records.
 
-use crate::support;
+use crate::support::{self, signals};
 use crate::support::{PROGRAM, Ran, SMALL, Scratch, aftermath, command, files_of, finish};
 use aftermath_judge::record::RunId;
 use aftermath_record::load;
@@ -9,11 +9,9 @@ use aftermath_runner::dataflow::stepping::SteppedSubject;
 use aftermath_runner::subject::Subject;
 use aftermath_scenario::config::Worlds;
 use std::fs::{File, OpenOptions};
-use std::io::{BufRead, BufReader, Read};
 use std::path::Path;
-use std::process::Stdio;
+use std::process::{Child, Stdio};
 use std::sync::atomic::AtomicBool;
-use std::time::Duration;
 
 /// The machine of the leader of `count` is lost early enough for a complete recovery.
 const LOSS: &str = "[[fault]]\nmachine-loss = { node = \"count\" }\nat = \"120ms\"\n";
@@ -81,22 +79,17 @@ fn a_report_of_two_files_has_the_runs_of_both_and_problems_are_shown() {
     aftermath(&["report", "nowhere.jsonl", "--out", &both]).exits(2).complains("nowhere.jsonl");
 }
 
-/// Starts a campaign of many minutes, and interrupts it some time after its first line of output.
-/// The program handles signals from then on.
-fn interrupted(path: &str, out: &str, after: Duration) -> Ran {
+/// Starts runs that take many minutes.
+fn long_run(path: &str, out: &str) -> Child {
     let mut command = command(PROGRAM);
     command.args(["run", path, "--seeds", "0..20000", "--jobs", "2", "--out", out]);
-    let mut child = command.spawn().expect("the program can be started");
-    let mut output = BufReader::new(child.stdout.take().expect("stdout is piped"));
-    let mut stdout = String::new();
-    output.read_line(&mut stdout).expect("the program prints its first line");
-    let mut shell = support::command("sh");
-    shell.arg("-c").arg(format!("sleep {}; kill -INT {}", after.as_secs_f64(), child.id()));
-    finish(shell).exits(0);
-    output.read_to_string(&mut stdout).expect("the output is UTF-8");
-    let ended = child.wait_with_output().expect("the program ends");
-    let stderr = String::from_utf8(ended.stderr).expect("the output is UTF-8");
-    Ran { code: ended.status.code(), stdout, stderr }
+    command.spawn().expect("the program can be started")
+}
+
+/// The CPU time that a process has used, in ticks. Only Linux tells.
+fn cpu_ticks(child: &Child) -> Option<u64> {
+    let stat = std::fs::read_to_string(format!("/proc/{}/stat", child.id())).ok()?;
+    stat.rsplit_once(") ")?.1.split(' ').nth(11)?.parse().ok()
 }
 
 #[test]
@@ -104,12 +97,8 @@ fn ctrl_c_writes_the_finished_runs_in_the_usual_order() {
     let scratch = Scratch::new("interrupted");
     let path = small(&scratch);
     let out = scratch.at("out");
-    // The duration of the first run is unknown: longer and longer times are tried until one run is
-    // complete.
-    let pauses = (0..8).map(|doubled| Duration::from_millis(100 << doubled));
-    let tries = pauses.map(|pause| interrupted(&path, &out, pause).exits(130));
-    let mut done = tries.skip_while(|ran| ran.stderr.contains("before the first run finished"));
-    let stderr = done.next().expect("a run takes less than ten seconds").stderr;
+    let stderr =
+        signals::send_after(signals::PROGRESS, "INT", long_run(&path, &out)).exits(130).stderr;
     assert!(stderr.contains("interrupted") && !stderr.contains("panicked"), "{stderr}");
     let records = load::read_records(&Path::new(&out).join("records.jsonl")).expect("records");
     assert!(!records.is_empty());
@@ -139,7 +128,16 @@ fn ctrl_c_stops_the_further_steps_of_a_seed() {
     assert!(subject.run_unless(first, &AtomicBool::new(true)).is_none());
 
     let path = scratch.write("steps.toml", text);
-    let ran = interrupted(&path, &scratch.at("out"), Duration::from_millis(200)).exits(130);
+    let mut child = long_run(&path, &scratch.at("out"));
+    // It handles signals from its first line on, and then computes nothing but those steps.
+    signals::read_until(child.stdout.as_mut().unwrap(), "\n");
+    let in_steps = cpu_ticks(&child).map(|ticks| ticks + 5);
+    while cpu_ticks(&child) < in_steps {
+        assert_eq!(child.try_wait().unwrap(), None);
+        std::thread::yield_now();
+    }
+    signals::send("INT", &child);
+    let ran = Ran::of(child.wait_with_output().unwrap()).exits(130);
     ran.complains("before the first run finished");
 }
 

@@ -4,6 +4,8 @@ pub mod bless;
 pub mod effort;
 pub mod pictures;
 pub mod reader;
+#[cfg(unix)]
+pub mod signals;
 
 use aftermath_core::Registry;
 use aftermath_core::seed::Seed;
@@ -219,6 +221,14 @@ pub struct Ran {
 }
 
 impl Ran {
+    pub fn of(output: std::process::Output) -> Ran {
+        Ran {
+            code: output.status.code(),
+            stdout: String::from_utf8(output.stdout).expect("stdout is text"),
+            stderr: String::from_utf8(output.stderr).expect("stderr is text"),
+        }
+    }
+
     /// Stdout in one line, for text that is wrapped.
     pub fn unwrapped(&self) -> String {
         self.stdout.split_whitespace().collect::<Vec<_>>().join(" ")
@@ -256,12 +266,7 @@ pub fn command(program: &str) -> Command {
 }
 
 pub fn finish(mut command: Command) -> Ran {
-    let output = command.output().expect("the program can be started");
-    Ran {
-        code: output.status.code(),
-        stdout: String::from_utf8(output.stdout).expect("stdout is text"),
-        stderr: String::from_utf8(output.stderr).expect("stderr is text"),
-    }
+    Ran::of(command.output().expect("the program can be started"))
 }
 
 pub fn aftermath<S: AsRef<std::ffi::OsStr>>(args: &[S]) -> Ran {

@@ -237,10 +237,11 @@ impl Search<'_> {
     /// # Errors
     /// A scenario, parameter or value that is wrong.
     pub fn run(&self, stop: &AtomicBool) -> Result<Found, SearchError> {
-        self.run_demanding(None, stop)
+        self.run_demanding(None, stop, &mut |_, _| ())
     }
 
     /// As [`Search::run`], and a run that shows less than the `demanded` guarantee is broken.
+    /// After each value of the grid, `progress` gets its number of runs and the number of those values.
     ///
     /// # Errors
     /// The same.
@@ -248,11 +249,17 @@ impl Search<'_> {
         &self,
         demanded: Option<Claims>,
         stop: &AtomicBool,
+        progress: &mut dyn FnMut(u64, u64),
     ) -> Result<Found, SearchError> {
-        self.search(demanded, stop).map_err(SearchError)
+        self.search(demanded, stop, progress).map_err(SearchError)
     }
 
-    fn search(&self, demanded: Option<Claims>, stop: &AtomicBool) -> Result<Found, String> {
+    fn search(
+        &self,
+        demanded: Option<Claims>,
+        stop: &AtomicBool,
+        progress: &mut dyn FnMut(u64, u64),
+    ) -> Result<Found, String> {
         let mut curves = Vec::<Curve>::new();
         let mut interrupted = false;
         let mut disagreements = Vec::new();
@@ -266,6 +273,7 @@ impl Search<'_> {
                 interrupted = true;
                 break;
             };
+            progress(all.iter().map(|(_, seen)| seen.runs).sum(), self.grid().len() as u64);
             for (name, seen) in all {
                 let at = curves.iter().position(|curve| curve.name == name);
                 let at = at.unwrap_or_else(|| {

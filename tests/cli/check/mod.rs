@@ -10,14 +10,11 @@ mod outputs;
 mod tweaked;
 
 use crate::support;
-use crate::support::{
-    PROGRAM, Ran, SMALL, Scratch, aftermath, aftermath_at, command, finish, root,
-};
+use crate::support::{PROGRAM, Ran, SMALL, Scratch, aftermath, aftermath_at, command, root};
 use aftermath_harness::baseline::{Baseline, MARKER};
 use aftermath_record::measure::title;
 use aftermath_record::quantity::Quantity;
 use std::path::Path;
-use std::time::Duration;
 
 /// The machine of the leader of `count` is lost early enough for a complete recovery.
 pub const LOSS: &str = "[[fault]]\nmachine-loss = { node = \"count\" }\nat = \"120ms\"\n";
@@ -317,15 +314,6 @@ fn a_baseline_behind_a_link_is_written_where_the_link_leads() {
     silent(check(&path, &baseline, &[]));
 }
 
-/// Whether Linux says that a process ignores SIGINT, as one does that a script has started in the
-/// background.
-#[cfg(unix)]
-fn ignores_ctrl_c(process: u32) -> bool {
-    let status = std::fs::read_to_string(format!("/proc/{process}/status")).unwrap_or_default();
-    let mask = status.lines().find_map(|line| line.strip_prefix("SigIgn:"));
-    mask.is_some_and(|mask| u64::from_str_radix(mask.trim(), 16).expect("a mask") & 0b10 != 0)
-}
-
 #[cfg(unix)]
 #[test]
 fn ctrl_c_writes_nothing() {
@@ -333,25 +321,10 @@ fn ctrl_c_writes_nothing() {
     let (path, baseline) = files(&scratch);
     bless(&path, &baseline).exits(0);
     let before = read(&baseline);
-    let interrupted = |after: Duration| {
-        let mut command = command(PROGRAM);
-        command.args(["check", &path, "--baseline", &baseline, "--bless", "--seeds", "0..20000"]);
-        let mut child = command.spawn().expect("the program can be started");
-        while ignores_ctrl_c(child.id()) {
-            assert_eq!(child.try_wait().expect("it is a child"), None, "it never handled signals");
-            std::thread::yield_now();
-        }
-        let mut shell = support::command("sh");
-        shell.arg("-c").arg(format!("sleep {}; kill -INT {}", after.as_secs_f64(), child.id()));
-        finish(shell).exits(0);
-        child.wait_with_output().expect("the program ends").status.code()
-    };
-    // The time until the program handles signals is unknown. Before that, the signal kills it.
-    let mut pauses = (0..8).map(|doubled| Duration::from_millis(100 << doubled));
-    assert!(
-        pauses.any(|pause| interrupted(pause) == Some(130)),
-        "the program never handled the signal"
-    );
+    let mut command = command(PROGRAM);
+    command.args(["check", &path, "--baseline", &baseline, "--bless", "--seeds", "0..20000"]);
+    let child = command.spawn().expect("the program can be started");
+    support::signals::send_after(support::signals::PROGRESS, "INT", child).exits(130);
     assert_eq!(read(&baseline), before);
 }
 

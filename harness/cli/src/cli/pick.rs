@@ -172,9 +172,9 @@ fn check_size(campaign: &Campaign, seeds: &Range<u64>, count: u64) -> Result<(),
 }
 
 fn run(campaign: &Campaign, real: &RealRuns, stop: &AtomicBool) -> Outcome {
-    let bar = progress::bar(campaign.runs());
-    let mut outcome = campaign.run_with(Some(real), &|_| bar.inc(1), stop);
-    bar.finish_and_clear();
+    let counter = progress::RunCounter::new(campaign.runs());
+    let mut outcome = campaign.run_with(Some(real), &|_| counter.add(1), stop);
+    drop(counter);
     // The required guarantee decides whether a candidate may lose data.
     outcome.accept_losses(&campaign.blocks(), |_, _| true);
     outcome

@@ -1,4 +1,4 @@
-//! Progress: a bar on terminals. Campaigns and long reads also print a line now and then where
+//! Progress: a bar on terminals. Campaigns, long commands and long reads also print a line now and then where
 //! stderr is a file.
 
 use super::cpu_time;
@@ -18,6 +18,35 @@ pub const EVERY_S: u64 = 10;
 
 pub fn bar(runs: u64) -> ProgressBar {
     shown(ProgressBar::new(runs), "{wide_bar} {pos}/{len} runs, {per_sec}, {eta} left")
+}
+
+/// A command with fewer runs prints no line of progress.
+const LONG_RUNS: u64 = 10_000;
+
+/// Counts the runs of a command on a bar. Where stderr is a file, a long command prints a line for its
+/// first run and for each tenth.
+pub struct RunCounter {
+    bar: ProgressBar,
+    runs: u64,
+    done: AtomicU64,
+}
+
+impl RunCounter {
+    pub fn new(runs: u64) -> RunCounter {
+        let bar = bar(runs).with_finish(ProgressFinish::AndClear);
+        RunCounter { bar, runs, done: AtomicU64::new(0) }
+    }
+
+    pub fn add(&self, runs: u64) {
+        self.bar.inc(runs);
+        let before = self.done.fetch_add(runs, Ordering::Relaxed);
+        if self.runs >= LONG_RUNS && !std::io::stderr().is_terminal() {
+            let (done, tenth) = (before + runs, self.runs / 10);
+            if before == 0 || before / tenth < done / tenth {
+                complain(&format!("{done}/{} runs\n", self.runs));
+            }
+        }
+    }
 }
 
 /// For work that may end before all runs are made.

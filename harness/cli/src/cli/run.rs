@@ -59,10 +59,10 @@ pub fn run(args: &RunArgs, registry: &Registry) -> Result<Exit, UsageError> {
             output.print(&describe(scenario, &campaign));
         }
     }
-    let bar = progress::bar(runs);
+    let counter = progress::RunCounter::new(runs);
     let real = RealRuns::in_folder(&args.out);
-    let outcome = campaign.run_with(Some(&real), &|_| bar.inc(1), stop);
-    bar.finish_and_clear();
+    let outcome = campaign.run_with(Some(&real), &|_| counter.add(1), stop);
+    drop(counter);
     let done = outcome.records.len() as u64;
     let interrupted = stop.load(Ordering::Relaxed) && done < runs;
     if outcome.records.is_empty() {

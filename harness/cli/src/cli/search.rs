@@ -6,6 +6,7 @@ use super::exit::Exit;
 use super::folder::{Folder, Writes};
 use super::interrupt;
 use super::output::{Output, UsageError, complain, disagree, harmless, screen, wrong};
+use super::progress::RunCounter;
 use super::selection::{known, require_matches, set_mode};
 use crate::search::{Curve, Found, Search, Seen, Until};
 use aftermath_core::Registry;
@@ -64,9 +65,13 @@ pub fn search(args: &SearchArgs, registry: &Registry) -> Result<Exit, UsageError
     let stop = interrupt::listen();
     let _folder =
         Folder::of_results(&args.out, &Writes::of(ResultKind::Search, scenario.as_slice()))?;
-    let Found { curves, interrupted, disagreements } = search
-        .run_demanding(args.demand.guarantee, stop)
-        .map_err(|error| wrong(harmless(&error.to_string())))?;
+    let mut counter = None;
+    let found = search.run_demanding(args.demand.guarantee, stop, &mut |runs, values| {
+        counter.get_or_insert_with(|| RunCounter::new(runs * values)).add(runs);
+    });
+    drop(counter);
+    let Found { curves, interrupted, disagreements } =
+        found.map_err(|error| wrong(harmless(&error.to_string())))?;
     let ran = |curve: &Curve| curve.seen.values().any(|seen| seen.runs > 0);
     if !curves.iter().any(ran) {
         if interrupted {

@@ -10,6 +10,7 @@ use aftermath_core::Registry;
 use aftermath_harness::cli;
 use rustix::process::{Pid, Signal, kill_process_group};
 use serde_json::Value;
+use std::io::{BufRead, BufReader};
 use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, ExitCode, Output, Stdio};
@@ -238,10 +239,10 @@ fn an_engine_that_is_not_installed_is_told_with_its_package() {
     place.is_empty();
 }
 
-/// Starts the command, and waits until it has started processes.
+/// Starts the command, and waits until it has started processes. It handles signals once its folder exists.
 fn started(place: &Place, scenario: &str) -> Child {
     let child = place.command(scenario, &[]).spawn().expect("the command can be started");
-    while place.processes().len() < 3 {
+    while !place.0.join("out").exists() || place.processes().len() < 3 {
         sleep(Duration::from_millis(1));
     }
     child
@@ -278,8 +279,6 @@ fn interrupt(child: &Child) {
 fn an_interrupted_command_finishes_its_runs_and_leaves_nothing() {
     let place = Place::new("interrupted");
     let child = started(&place, QUEUE);
-    // Before its handler is there, a signal ends the command at once.
-    sleep(Duration::from_millis(300));
     interrupt(&child);
     let output = child.wait_with_output().expect("it is a child");
     assert_eq!(output.status.code(), Some(130), "{output:?}");
@@ -292,7 +291,8 @@ fn a_command_that_is_interrupted_twice_leaves_nothing() {
     let place = Place::new("twice");
     let mut child = started(&place, QUEUE);
     interrupt(&child);
-    sleep(Duration::from_millis(50));
+    let mut errors = BufReader::new(child.stderr.as_mut().expect("it is piped")).lines();
+    assert!(errors.any(|line| line.is_ok_and(|line| line.starts_with("interrupted"))));
     // It may have ended already.
     if child.try_wait().expect("it is a child").is_none() {
         interrupt(&child);

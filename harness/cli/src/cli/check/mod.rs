@@ -95,10 +95,10 @@ pub fn check(args: &CheckArgs, registry: &Registry) -> Result<Exit, UsageError> 
     }
     let writes = Writes::of(ResultKind::Report, &scenarios);
     let _of_report = args.out.as_deref().map(|out| Folder::of_results(out, &writes)).transpose()?;
-    let bar = progress::bar(runs);
+    let counter = progress::RunCounter::new(runs);
     let real = args.out.as_deref().map_or_else(RealRuns::default, RealRuns::in_folder);
-    let mut outcome = campaign.run_with(Some(&real), &|_| bar.inc(1), stop);
-    bar.finish_and_clear();
+    let mut outcome = campaign.run_with(Some(&real), &|_| counter.add(1), stop);
+    drop(counter);
     if stop.load(Ordering::Relaxed) && (outcome.records.len() as u64) < runs {
         complain("interrupted: nothing was compared, and nothing was written\n");
         return Ok(Exit::Interrupted);
