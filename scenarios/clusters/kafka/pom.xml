@@ -8,6 +8,7 @@
   <version>1</version>
   <packaging>pom</packaging>
   <properties>
+    <!-- docs/comparison.md and docs/flink-accuracy.md report runs of this version. -->
     <kafka.version>4.3.1</kafka.version>
   </properties>
   <profiles>
@@ -21,8 +22,13 @@
         </dependency>
         <dependency>
           <groupId>org.slf4j</groupId>
+          <artifactId>slf4j-api</artifactId>
+          <version>2.0.20</version>
+        </dependency>
+        <dependency>
+          <groupId>org.slf4j</groupId>
           <artifactId>slf4j-simple</artifactId>
-          <version>1.7.36</version>
+          <version>2.0.20</version>
         </dependency>
       </dependencies>
     </profile>
@@ -36,19 +42,26 @@
         </dependency>
         <dependency>
           <groupId>org.slf4j</groupId>
+          <artifactId>slf4j-api</artifactId>
+          <version>2.0.20</version>
+        </dependency>
+        <dependency>
+          <groupId>org.slf4j</groupId>
           <artifactId>slf4j-simple</artifactId>
-          <version>1.7.36</version>
+          <version>2.0.20</version>
         </dependency>
       </dependencies>
     </profile>
     <profile>
       <id>flink-kafka</id>
       <dependencies>
+        <!-- Built for the Flink that `../install` names. -->
         <dependency>
           <groupId>org.apache.flink</groupId>
           <artifactId>flink-connector-kafka</artifactId>
-          <version>5.0.0-2.2</version>
+          <version>5.1.0-2.3</version>
         </dependency>
+        <!-- Flink's own jar contains the API of SLF4J 1.7, which ignores a newer logger. -->
         <dependency>
           <groupId>org.slf4j</groupId>
           <artifactId>slf4j-simple</artifactId>
@@ -57,4 +70,29 @@
       </dependencies>
     </profile>
   </profiles>
+  <build>
+    <plugins>
+      <plugin>
+        <artifactId>maven-enforcer-plugin</artifactId>
+        <version>3.8.0</version>
+        <executions>
+          <execution>
+            <goals>
+              <goal>enforce</goal>
+            </goals>
+            <configuration>
+              <rules>
+                <requireJavaVersion>
+                  <version>25</version>
+                </requireJavaVersion>
+                <requireMavenVersion>
+                  <version>3.10</version>
+                </requireMavenVersion>
+              </rules>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+    </plugins>
+  </build>
 </project>

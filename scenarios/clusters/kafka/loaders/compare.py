@@ -76,7 +76,7 @@ def libraries(profile: str, version: str) -> str:
         command = ["mvn", "--batch-mode", "--quiet", "--strict-checksums", "--file", str(pom)]
         command += ["--activate-profiles", profile, f"-Dengine.version={version}"]
         command += [f"-Dmaven.repo.local={TOOLS}/maven", f"-DoutputDirectory={folder}/lib"]
-        command += ["-DincludeScope=runtime"]
+        command += ["-DincludeScope=runtime", "validate"]
         command += ["org.apache.maven.plugins:maven-dependency-plugin:3.11.0:copy-dependencies"]
         subprocess.run(command, check=True)
         shutil.copy(pom, copy)
