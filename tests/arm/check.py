@@ -117,7 +117,8 @@ def conformance(kernel="linux-image-cloud-arm64", page=4096):
     sources = ROOT / "tests/clusters/conformance"
     job = Job(f"conformance-{page}")
     shutil.copytree(sources, job.folder / "sources")
-    compiler = ["aarch64-linux-gnu-gcc", "-Wall", "-Wextra", "-Werror", "-pthread"]
+    # Debian's cross compiler is GCC 12, which knows C23 only as gnu2x.
+    compiler = ["aarch64-linux-gnu-gcc", "-std=gnu2x", "-Wall", "-Wextra", "-Werror", "-pthread"]
     subprocess.run([*compiler, "-o", job.folder / "probes", *sources.glob("*.c")], check=True)
     job.shell("page", "getconf PAGESIZE")
     job.shell("probes", "COMPILED=probes sources/run aftermath").in_guest(kernel)

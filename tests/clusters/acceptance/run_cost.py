@@ -46,7 +46,7 @@ def node(_folder):
 def spins(folder):
     template(folder)
     source = Path(__file__).with_name("spin.c")
-    subprocess.run(["cc", "-O2", "-pthread", "-o", folder / "spin", source], check=True)
+    subprocess.run(["cc", "-std=gnu23", "-O2", "-pthread", "-o", folder / "spin", source], check=True)
     file = folder / "shop.toml"
     file.write_text(file.read_text().replace("exec python3", '"$HERE/spin"; exec python3'))
     return ["run", file, "--case", "correct", "--seeds", "0..1"]
