@@ -13,18 +13,18 @@ x-shop: &shop
 
 services:
   db:
-    image: postgres:15
+    image: postgres:18
     environment:
       POSTGRES_USER: shop
       POSTGRES_PASSWORD: *password
     volumes:
-      - database:/var/lib/postgresql/data
+      - database:/var/lib/postgresql
     healthcheck:
       test: pg_isready --host localhost
       interval: 2s
 
   redis:
-    image: redis:7
+    image: redis:8
     command: redis-server --appendonly yes
 
   migrate:

@@ -21,7 +21,7 @@ services:
     command: python3 /outbox.py relay
 
   db:
-    image: postgres:15
+    image: postgres:18
     environment:
       POSTGRES_PASSWORD: postgres
     volumes: ["./schema.sql:/docker-entrypoint-initdb.d/schema.sql"]
