@@ -26,17 +26,19 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 90
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
       - run: rustup toolchain install "$RUST" --profile minimal --component clippy,rustfmt --no-self-update
       - run: rustup default "$RUST"
       # Clusters run in user namespaces, which Ubuntu restricts through AppArmor.
       - run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
-      - uses: actions/setup-python@v6
+      - uses: actions/setup-python@v7
         with: { python-version: "3.15" }
-      - uses: actions/setup-node@v6
+      - uses: actions/setup-node@v7
         with: { node-version: 26 }
+      - uses: actions/setup-go@v7
+        with: { go-version: "1.27", cache: false }
       # For cargo-deny and actionlint.
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
       - run: .ci/run
 
   # Together, the steps of .ci/wide and .ci/bench take longer than one job may run.
@@ -48,7 +50,7 @@ jobs:
     outputs:
       names: ${{ steps.list.outputs.names }}
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
       - id: list
         run: |
           names=$(for script in wide bench; do
@@ -66,31 +68,42 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 360
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         # One step installs from this clone, which must not be shallow.
         with: { fetch-depth: 0 }
       - run: rustup toolchain install "$RUST" --profile minimal --component clippy --no-self-update
       - run: rustup default "$RUST"
       - run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
       # The last version is the default. Some examples name the others in their .python-version.
-      - uses: actions/setup-python@v6
+      - uses: actions/setup-python@v7
         with:
           python-version: |
             3.11
             3.14
             3.15
-      - uses: actions/setup-node@v6
+      - uses: actions/setup-node@v7
         with: { node-version: 26 }
-      - uses: actions/setup-go@v6
+      - uses: actions/setup-go@v7
         with: { go-version: "1.27", cache: false }
-      - uses: actions/setup-java@v5
+      - uses: actions/setup-java@v6
         with: { distribution: temurin, java-version: 25 }
+      # The runner's own Maven is older than the poms require, so it fetches the newer one.
+      - run: |
+          mvn --batch-mode --quiet --strict-checksums \
+            org.apache.maven.plugins:maven-dependency-plugin:3.11.0:unpack \
+            "-Dartifact=org.apache.maven:apache-maven:$MAVEN:tar.gz:bin" -DoutputDirectory=.
+          echo "$PWD/apache-maven-$MAVEN/bin" >>"$GITHUB_PATH"
+        working-directory: ${{ runner.temp }}
+        env:
+          MAVEN: "3.10.3"
       # For the recipes of MySQL, OpenSearch and Kubernetes.
-      - uses: mamba-org/setup-micromamba@v2
-      # Some steps install packages, and one changes to another user.
+      - uses: mamba-org/setup-micromamba@v3
+      # Some steps install packages, and one changes to another user. Ubuntu's sudo-rs keeps only the
+      # variables that are named.
       - run: |
           read -r script step <<<"$STEP"
-          sudo --preserve-env env "PATH=$PATH" "HOME=$HOME" ".ci/$script" --here --full "$step"
+          sudo --preserve-env=CI,CARGO_TERM_COLOR,JAVA_HOME,MAMBA_ROOT_PREFIX \
+            env "PATH=$PATH" "HOME=$HOME" ".ci/$script" --here --full "$step"
         env:
           STEP: ${{ matrix.step }}
 
@@ -99,7 +112,9 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 30
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
+      - run: rustup toolchain install "$RUST" --profile minimal --no-self-update
+      - run: rustup default "$RUST"
       - uses: ./.github/actions/check
         with:
           scenarios: scenarios/golden.toml
@@ -110,7 +125,7 @@ jobs:
     runs-on: macos-latest
     timeout-minutes: 30
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
       - run: rustup toolchain install "$RUST" --profile minimal --no-self-update
       - run: cargo +"$RUST" test --locked -p aftermath-service -p aftermath-service-tests -p aftermath-interpose
 
@@ -119,7 +134,7 @@ jobs:
     runs-on: windows-latest
     timeout-minutes: 45
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
       - run: rustup toolchain install "$env:RUST" --profile minimal --no-self-update
       - run: cargo "+$env:RUST" build --release --locked
       - run: cargo "+$env:RUST" test --release --locked -p aftermath-systems -p aftermath-record -p aftermath-terminal -p aftermath-reports
@@ -133,7 +148,7 @@ jobs:
     runs-on: ubuntu-26.04-arm
     timeout-minutes: 60
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
       - run: rustup toolchain install "$RUST" --profile minimal --no-self-update
       - run: rustup default "$RUST"
       - run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
@@ -150,7 +165,7 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 30
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
       - run: rustup toolchain install "$RUST" --profile minimal --no-self-update
       - run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
       - run: .ci/install-engines
@@ -168,7 +183,7 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 60
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
       - run: rustup toolchain install "$RUST" --profile minimal --no-self-update
       - run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
       - run: cargo "+$RUST" build --release --locked --features https
@@ -183,7 +198,7 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 10
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
       - uses: EmbarkStudios/cargo-deny-action@v2
         with:
           command: check advisories

@@ -25,12 +25,12 @@ jobs:
     container: rust:1.100.1-bookworm
     timeout-minutes: 45
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
       - run: .ci/check-version "$GITHUB_REF_NAME"
       - run: apt-get update -q && apt-get install -q -y --no-install-recommends python3-venv
       - run: python3 .ci/status.py release
       - run: .ci/dist
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with: { name: "dist-${{ runner.arch }}", path: target/dist, if-no-files-found: error }
 
   try:
@@ -45,13 +45,13 @@ jobs:
     runs-on: ${{ matrix.runner }}
     timeout-minutes: 20
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/download-artifact@v4
+      - uses: actions/checkout@v7
+      - uses: actions/download-artifact@v8
         with: { name: "dist-${{ runner.arch }}", path: target/dist }
       # Clusters run in user namespaces, which Ubuntu restricts through AppArmor.
       - run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
       - run: .ci/installed pip uv archive
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with: { name: "tried-${{ runner.arch }}", path: target/dist, if-no-files-found: error }
 
   publish:
@@ -62,7 +62,7 @@ jobs:
     permissions:
       contents: write
     steps:
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@v8
         with: { pattern: "tried-*", path: built }
       - run: |
           mkdir dist
