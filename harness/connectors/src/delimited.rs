@@ -7,27 +7,24 @@ use crate::limits::{COLUMN_NAMES, COLUMNS, ROWS};
 use crate::rows;
 use aftermath_core::application::{Row, Table};
 use aftermath_core::ids::is_hex_id;
+use aftermath_tables::separator;
 use std::collections::BTreeMap;
 use std::io;
 
 /// The most lines above a header.
 const TITLE_LINES_MAX: usize = 10;
 
-/// The delimiters that a `.csv` file may have, in the order in which they are looked for.
-pub const CSV_DELIMITERS: &[u8] = b",;\t";
-
-/// The rows of a file with one of these delimiters. `named` are the columns that the scenario names.
-/// Cells without a header get names such as `column_4`.
-pub fn read(bytes: &[u8], delimiters: &[u8], named: &[String]) -> io::Result<Vec<Row>> {
+/// The rows of a file. Without a `delimiter`, its first line shows one. `named` are the columns that
+/// the scenario names. Cells without a header get names such as `column_4`.
+pub fn read(bytes: &[u8], delimiter: Option<u8>, named: &[String]) -> io::Result<Vec<Row>> {
     // Excel takes its delimiter from this line.
-    let (bytes, delimiters) = match bytes {
+    let (bytes, delimiter) = match bytes {
         [b's', b'e', b'p', b'=', delimiter, rest @ ..] if rest.first().is_none_or(is_line_end) => {
-            (rest, std::slice::from_ref(delimiter))
+            (rest, Some(*delimiter))
         }
-        _ => (bytes, delimiters),
+        _ => (bytes, delimiter),
     };
-    let bytes = without_title(bytes, delimiters, named);
-    let mut records = parse(bytes, delimiter_of(first_line(bytes), delimiters))?;
+    let mut records = parse(without_title(bytes, delimiter, named), delimiter)?;
     let has_header = records.first().is_some_and(|cells| is_header(cells, named));
     let mut columns = Vec::new();
     if has_header {
@@ -59,7 +56,8 @@ fn number_namesakes(columns: &mut [String]) {
     }
 }
 
-fn parse(bytes: &[u8], delimiter: u8) -> io::Result<Vec<Vec<String>>> {
+fn parse(bytes: &[u8], delimiter: Option<u8>) -> io::Result<Vec<Vec<String>>> {
+    let delimiter = delimiter.unwrap_or_else(|| separator(&rows::text_of(first_line(bytes))));
     let mut builder = csv::ReaderBuilder::new();
     let mut reader =
         builder.delimiter(delimiter).has_headers(false).flexible(true).from_reader(bytes);
@@ -82,17 +80,10 @@ fn first_line(bytes: &[u8]) -> &[u8] {
     bytes.split(is_line_end).find(|line| !line.is_empty()).unwrap_or_default()
 }
 
-fn delimiter_of(line: &[u8], delimiters: &[u8]) -> u8 {
-    // Every second part of the line is between quotes, where nothing separates cells.
-    let unquoted: Vec<&[u8]> = line.split(|byte| *byte == b'"').step_by(2).collect();
-    let unquoted = unquoted.concat();
-    *delimiters.iter().find(|delimiter| unquoted.contains(delimiter)).unwrap_or(&delimiters[0])
-}
-
 /// Leaves out the comments at the top, and lines of one cell above a header of several.
-fn without_title<'a>(bytes: &'a [u8], delimiters: &[u8], named: &[String]) -> &'a [u8] {
+fn without_title<'a>(bytes: &'a [u8], delimiter: Option<u8>, named: &[String]) -> &'a [u8] {
     let cells_of = |line: &[u8]| {
-        let records = parse(line, delimiter_of(line, delimiters)).unwrap_or_default();
+        let records = parse(line, delimiter).unwrap_or_default();
         let mut cells = records.into_iter().next().unwrap_or_default();
         // A spreadsheet pads a title with empty cells, to the width of the table.
         while cells.len() > 1 && cells.last().is_some_and(String::is_empty) {

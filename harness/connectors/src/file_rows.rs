@@ -4,7 +4,7 @@
 //! an error here. Text that cannot be parsed still becomes a row, and a gzip or Parquet file reports
 //! its damage beside the rows that are left.
 
-use crate::delimited::{self, CSV_DELIMITERS};
+use crate::delimited;
 use crate::limits::TEXT;
 use crate::rows;
 use aftermath_core::application::Row;
@@ -64,8 +64,8 @@ fn extension(path: &Path) -> String {
 fn from_text(written: &[u8], extension: &str, named: &[String]) -> io::Result<Vec<Row>> {
     let bytes = rows::decoded(written);
     match extension {
-        "csv" => delimited::read(&bytes, CSV_DELIMITERS, named),
-        "tsv" => delimited::read(&bytes, b"\t", named),
+        "csv" => delimited::read(&bytes, None, named),
+        "tsv" => delimited::read(&bytes, Some(b'\t'), named),
         "json" => rows::from_document(&bytes),
         "avro" | "orc" | "tar" | "tgz" | "zst" => Err(unknown_format()),
         _ => rows::from_lines(&bytes),

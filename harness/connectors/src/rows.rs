@@ -3,6 +3,7 @@
 use crate::limits::ROWS;
 use aftermath_core::application::Row;
 use aftermath_core::application::cells::{BYTE_ORDER_MARK, as_strict_json, from_element};
+use aftermath_tables::decode;
 use serde_json::value::RawValue;
 use std::borrow::Cow;
 use std::io;
@@ -13,13 +14,8 @@ pub use aftermath_core::application::cells::{
 
 /// What a program has written, as UTF-8 and without the byte order marks that some programs put
 /// before the first line of each start. Such a mark would make one row differ from its copies.
-/// A file can be torn anywhere, so half a character of UTF-16 is replaced, and is no error.
 pub fn decoded(bytes: &[u8]) -> Cow<'_, [u8]> {
-    let bytes = match bytes {
-        [0xff, 0xfe, ..] => Cow::Owned(String::from_utf16le_lossy(bytes).into_bytes()),
-        [0xfe, 0xff, ..] => Cow::Owned(String::from_utf16be_lossy(bytes).into_bytes()),
-        _ => Cow::Borrowed(bytes),
-    };
+    let bytes = decode::as_utf8(bytes);
     let mark = BYTE_ORDER_MARK.as_bytes();
     if !bytes.contains(&mark[0]) {
         return bytes;

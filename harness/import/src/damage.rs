@@ -62,7 +62,7 @@ pub fn ignore_key_after_mark(settings: &Settings, entries: &mut [Entry]) {
 
 /// Warns of YAML that we can read, and that SnakeYAML cannot. `reader` is Flink or Spring.
 pub fn warn_of_refused_yaml(settings: &mut Settings, reader: &str) {
-    if settings.encoding == Encoding::Latin1 {
+    if settings.encoding == Encoding::Other {
         settings.warn(format!("The file is not in UTF-8, which {reader} refuses in YAML."));
     }
     if let Some(index) = lines(settings.source.text).position(|(_, line)| has_tab_after_key(line)) {

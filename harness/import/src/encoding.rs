@@ -1,8 +1,9 @@
 //! Reads the text of a configuration, and remembers how it was saved, because the engines take
 //! fewer encodings than we do.
 
-use aftermath_tables::diagnostic::{Diagnostic, Source};
-use aftermath_tables::files;
+use aftermath_tables::diagnostic::{Diagnostic, Source, whole};
+use aftermath_tables::{decode, files};
+use std::borrow::Cow;
 use std::path::Path;
 
 /// The largest configuration file, bytes.
@@ -16,7 +17,8 @@ pub enum Encoding {
     Utf8,
     Utf8WithMark,
     Utf16,
-    Latin1,
+    /// Such as Latin-1, in which Java's properties files are often saved.
+    Other,
 }
 
 pub struct ConfigFile {
@@ -24,39 +26,32 @@ pub struct ConfigFile {
     /// The text without its byte order mark.
     pub(crate) text: String,
     pub encoding: Encoding,
+    /// Whether bytes that are not UTF-8 have become U+FFFD.
+    pub(crate) is_lossy: bool,
 }
 
 impl ConfigFile {
-    /// Java's properties files are often in Latin-1. No key or value that counts has such a
-    /// character.
     pub fn read(path: &Path) -> Result<ConfigFile, Diagnostic> {
-        // A pipe can be read only once.
-        let bytes = if files::is_pipe(path) { None } else { files::bytes(path, CONFIG_MAX).ok() };
-        let (text, encoding) = match (files::text(path, CONFIG_MAX), bytes.as_deref()) {
-            (Ok(text), Some([0xff, 0xfe, ..] | [0xfe, 0xff, ..])) => (text, Encoding::Utf16),
-            (Ok(text), _) if text.starts_with(BYTE_ORDER_MARK) => (text, Encoding::Utf8WithMark),
-            (Ok(text), _) => (text, Encoding::Utf8),
-            (Err(_), Some(bytes)) if !bytes.contains(&0) => from_latin1(bytes),
-            (Err(unread), _) => return Err(without_excerpt(unread.into())),
+        let name = path.display().to_string();
+        let bytes = files::bytes(path, CONFIG_MAX).map_err(|why| whole(&name, why))?;
+        let utf8 = decode::as_utf8(&bytes);
+        let text = String::from_utf8_lossy(&utf8);
+        if text.contains('\0') {
+            let help = Some("name a text file, and save it as UTF-8".to_string());
+            return Err(Diagnostic { help, ..whole(&name, decode::NOT_UNICODE) });
+        }
+        let is_lossy = matches!(text, Cow::Owned(_));
+        let encoding = match utf8 {
+            Cow::Owned(_) => Encoding::Utf16,
+            _ if text.starts_with(BYTE_ORDER_MARK) => Encoding::Utf8WithMark,
+            _ if is_lossy => Encoding::Other,
+            _ => Encoding::Utf8,
         };
         let text = text.trim_start_matches(BYTE_ORDER_MARK).to_string();
-        Ok(ConfigFile { name: path.display().to_string(), text, encoding })
+        Ok(ConfigFile { name, text, encoding, is_lossy })
     }
 
     pub fn source(&self) -> Source<'_> {
         Source { file: &self.name, text: &self.text }
     }
-}
-
-fn from_latin1(bytes: &[u8]) -> (String, Encoding) {
-    let (bytes, encoding) = match bytes.strip_prefix(BYTE_ORDER_MARK.as_bytes()) {
-        Some(rest) => (rest, Encoding::Utf8WithMark),
-        None => (bytes, Encoding::Latin1),
-    };
-    (bytes.iter().copied().map(char::from).collect(), encoding)
-}
-
-/// An excerpt of the file could show a secret.
-fn without_excerpt(error: Diagnostic) -> Diagnostic {
-    Diagnostic { place: None, ..error }
 }

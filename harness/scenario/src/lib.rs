@@ -102,7 +102,6 @@ use run::Reader;
 use schema::Schema;
 use selected::Selected;
 use std::hash::Hasher;
-use std::io::Cursor;
 use std::path::Path;
 use std::sync::Arc;
 
@@ -197,21 +196,8 @@ fn bytes(path: &Path) -> Result<(String, Vec<u8>), Diagnostics> {
     let name = path.display().to_string();
     let bytes = aftermath_tables::files::bytes(path, FILE_MAX)
         .map_err(|why| whole(&name, format!("cannot read the scenario: {why}")))?;
-    match as_utf8(bytes) {
-        Ok(bytes) => Ok((name, bytes)),
-        Err(Problem { message, help }) => Err(Diagnostic { help, ..whole(&name, message) }.into()),
-    }
-}
-
-/// Converts UTF-16, in which Windows PowerShell saves what a command prints.
-fn as_utf8(bytes: Vec<u8>) -> Result<Vec<u8>, Problem> {
-    if !matches!(bytes[..], [0xff, 0xfe, ..] | [0xfe, 0xff, ..]) {
-        return Ok(bytes);
-    }
-    let mut chunks = decode::chunks(Cursor::new(bytes))?;
-    let mut converted = Vec::new();
-    while chunks(&mut converted)? {}
-    Ok(converted)
+    // Windows PowerShell saves what a command prints as UTF-16.
+    Ok((name, decode::as_utf8(&bytes).into_owned()))
 }
 
 /// The paths of all settings in a scenario file, or of one case, of which there is a more and a

@@ -28,6 +28,7 @@ impl Lookalike {
         let precedes_word = after.starts_with(|next: char| next.is_ascii_alphanumeric());
         let (what, fix) = match character {
             '\0' => ("zero bytes, as in UTF-16", "save the whole file as UTF-8"),
+            '\u{fffd}' => ("a character that is not UTF-8", "type it again, and save as UTF-8"),
             '\u{1a}' => ("the end-of-file mark Ctrl-Z", "remove it"),
             '\u{a0}' => ("a no-break space (U+00A0)", "replace it with a plain space"),
             '\u{2000}'..='\u{200a}' | '\u{202f}' | '\u{3000}' => {

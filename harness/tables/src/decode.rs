@@ -2,16 +2,19 @@
 //! binary format is named, with a way to convert it.
 
 use crate::diagnostic::Problem;
+use std::borrow::Cow;
 use std::io::{self, Read};
 
 /// Appends the next part of a text, which may end within a character. Returns `false` at the end.
-pub type Chunks = Box<dyn FnMut(&mut Vec<u8>) -> Result<bool, Problem>>;
+pub(super) type Chunks = Box<dyn FnMut(&mut Vec<u8>) -> Result<bool, Problem>>;
 
 /// Bytes that are read at once. A block of this size stays in the processor's cache.
 pub(super) const CHUNK: usize = 128 << 10;
 
 pub(super) const GZIP: &[u8] = b"\x1f\x8b";
 pub(super) const PARQUET: &[u8] = b"PAR1\x15";
+
+pub const NOT_UNICODE: &str = "the file is neither UTF-8 nor UTF-16 with a byte order mark";
 
 pub(super) const SAVE_AS_UTF8: &str =
     "save the file as UTF-8; a spreadsheet calls that `CSV UTF-8`";
@@ -32,9 +35,19 @@ const OTHER_FORMATS: [(&[u8], &str, &str); 8] = [
     (b"BZh91AY&SY", "compressed with bzip2", "bzip2 -dc FILE"),
 ];
 
+/// A text that is all in memory, converted if a byte order mark says that it is UTF-16. The mark
+/// stays. Half a character becomes U+FFFD, because a file can be torn anywhere.
+pub fn as_utf8(bytes: &[u8]) -> Cow<'_, [u8]> {
+    match bytes {
+        [0xff, 0xfe, ..] => Cow::Owned(String::from_utf16le_lossy(bytes).into_bytes()),
+        [0xfe, 0xff, ..] => Cow::Owned(String::from_utf16be_lossy(bytes).into_bytes()),
+        _ => Cow::Borrowed(bytes),
+    }
+}
+
 /// # Errors
 /// If the start of the stream cannot be read, or is no text.
-pub fn chunks(stream: impl Read + 'static) -> Result<Chunks, Problem> {
+pub(super) fn chunks(stream: impl Read + 'static) -> Result<Chunks, Problem> {
     let mut stream: Box<dyn Read> = Box::new(stream);
     let mut failed: fn(io::Error) -> Problem = |error| Problem::new(error.to_string());
     let mut start = Vec::new();
@@ -82,7 +95,7 @@ fn after(mut start: Vec<u8>, mut rest: Chunks) -> Chunks {
 }
 
 fn not_unicode() -> Problem {
-    Problem::new("the file is neither UTF-8 nor UTF-16 with a byte order mark").help(SAVE_AS_UTF8)
+    Problem::new(NOT_UNICODE).help(SAVE_AS_UTF8)
 }
 
 fn no_parquet() -> Problem {

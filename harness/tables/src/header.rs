@@ -59,7 +59,8 @@ fn count(line: &str, separator: u8) -> usize {
     line.split('"').step_by(2).flat_map(str::bytes).filter(|byte| *byte == separator).count()
 }
 
-fn separator(line: &str) -> u8 {
+/// The separator of the columns that a header names.
+pub fn separator(line: &str) -> u8 {
     let most = SEPARATORS
         .into_iter()
         .rev()

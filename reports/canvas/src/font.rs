@@ -1,28 +1,21 @@
 //! The embedded font: the width of a text, and its glyphs as pixels. No font of the system is read,
-//! so a picture has the same bytes on every computer. `ab_glyph` draws the glyphs directly, because
-//! plotters leaves out their bearings, which shows.
+//! so a picture has the same bytes on every computer. The glyphs are drawn here, because plotters
+//! leaves out their bearings, which shows.
 //!
 //! A character that the font lacks takes one em, as in East Asian scripts. The viewer of an SVG finds
 //! a font for it; in a PNG it is a box with its code point.
 
-use ab_glyph::{Font, FontRef, GlyphId, PxScale, PxScaleFont, ScaleFont, point};
+use crate::glyphs::Font;
 use std::sync::LazyLock;
 
-static REGULAR: LazyLock<FontRef<'static>> =
-    LazyLock::new(|| font(include_bytes!("../fonts/DejaVuSans-subset.ttf")));
-static BOLD: LazyLock<FontRef<'static>> =
-    LazyLock::new(|| font(include_bytes!("../fonts/DejaVuSans-Bold-subset.ttf")));
-
-fn font(bytes: &'static [u8]) -> FontRef<'static> {
-    FontRef::try_from_slice(bytes).expect("the embedded font is a font")
-}
+static REGULAR: LazyLock<Font> =
+    LazyLock::new(|| Font::new(include_bytes!("../fonts/DejaVuSans-subset.ttf")));
+static BOLD: LazyLock<Font> =
+    LazyLock::new(|| Font::new(include_bytes!("../fonts/DejaVuSans-Bold-subset.ttf")));
 
 /// The fonts of SVG text. Verdana is as wide as DejaVu Sans and the others are narrower, so text
 /// that fits in the embedded font fits in all of them.
 pub const FAMILY: &str = "DejaVu Sans, Verdana, Helvetica, Arial, sans-serif";
-
-/// The glyph of every character that the font lacks.
-const MISSING: GlyphId = GlyphId(0);
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Weight {
@@ -31,18 +24,11 @@ pub enum Weight {
 }
 
 impl Weight {
-    fn font(self) -> &'static FontRef<'static> {
+    fn font(self) -> &'static Font {
         match self {
             Weight::Regular => &REGULAR,
             Weight::Bold => &BOLD,
         }
-    }
-
-    /// `size` is that of the em square; the library counts from ascender to descender.
-    fn scaled(self, size: f32) -> PxScaleFont<&'static FontRef<'static>> {
-        let font = self.font();
-        let em = font.units_per_em().unwrap_or(2048.0);
-        font.as_scaled(PxScale::from(size * font.height_unscaled() / em))
     }
 }
 
@@ -52,34 +38,22 @@ pub fn width(text: &str, size: u32) -> i32 {
 }
 
 pub fn width_in(weight: Weight, text: &str, size: u32) -> i32 {
-    let font = weight.scaled(size as f32);
-    let advance = |c: char| match font.glyph_id(c) {
-        MISSING => size as f32,
-        id => font.h_advance(id),
-    };
+    let advance = |c: char| weight.font().advance(c).unwrap_or(1.0) * size as f32;
     text.chars().map(advance).sum::<f32>().ceil() as i32
 }
 
 /// Calls `ink` with every pixel that a text covers, to the right of and above (0, 0), which is the
 /// start of its base line, and with how much of it is covered.
 pub fn draw(weight: Weight, text: &str, size: f32, mut ink: impl FnMut(i32, i32, f32)) {
-    let font = weight.scaled(size);
+    let font = weight.font();
     let mut x = 0.0;
     for c in text.chars() {
-        let id = font.glyph_id(c);
-        if id == MISSING {
-            draw_code_point(c, size, &mut |dx, y, cover| ink(x as i32 + dx, y, cover));
-            x += size;
-            continue;
+        let advance = font.advance(c);
+        match advance {
+            Some(_) => font.draw(c, size, x, &mut ink),
+            None => draw_code_point(c, size, &mut |dx, y, cover| ink(x as i32 + dx, y, cover)),
         }
-        let glyph = id.with_scale_and_position(font.scale(), point(x, 0.0));
-        if let Some(outline) = font.outline_glyph(glyph) {
-            let corner = outline.px_bounds().min;
-            let left = corner.x as i32;
-            let top = corner.y as i32;
-            outline.draw(|x, y, cover| ink(left + x as i32, top + y as i32, cover.min(1.0)));
-        }
-        x += font.h_advance(id);
+        x += advance.unwrap_or(1.0) * size;
     }
 }
 

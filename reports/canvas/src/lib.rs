@@ -4,5 +4,6 @@
 //! the figures in `aftermath-reports` need not be.
 
 pub mod font;
+mod glyphs;
 pub mod paint;
 pub mod scene;

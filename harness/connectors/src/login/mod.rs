@@ -1,22 +1,13 @@
-//! The arithmetic of logins, and the advice for a login that a server refuses.
-//!
-//! Nothing here draws a random number, because a seed must give the same bytes in every run. Where a
-//! protocol asks for one, it gets a constant. That is safe only because these clients talk to the
-//! servers of a test, inside its sandbox.
-//!
-//! | module | contents |
-//! |---|---|
-//! | `scram` | the client's side of SCRAM-SHA-256 |
-//! | `hmac` | HMAC-SHA-256, and the salted password that is made with it |
-//! | `rsa` | encrypts a password with a server's public key |
-//! | `bytes` | masks and hexadecimal digits |
+//! The arithmetic of MySQL's login, and the advice for a login that a server refuses.
 
-pub mod bytes;
-mod hmac;
 pub mod rsa;
-pub mod scram;
 
 use std::fmt::Display;
+
+/// The exclusive or of `bytes` with `mask`, which is repeated if it is shorter.
+pub fn masked(bytes: &[u8], mask: &[u8]) -> Vec<u8> {
+    bytes.iter().zip(mask.iter().cycle()).map(|(byte, mask)| byte ^ mask).collect()
+}
 
 /// What a server has said about a wrong or missing password, with the settings to change.
 pub fn refused(answer: impl Display) -> String {

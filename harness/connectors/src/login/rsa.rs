@@ -1,6 +1,9 @@
 //! RSA encryption with OAEP and SHA-1 (RFC 8017), in which MySQL takes a password without TLS.
+//!
+//! The crate `rsa` has the advisory RUSTSEC-2023-0071, and `ring` cannot encrypt with RSA. The seed
+//! of OAEP is a constant. That is safe only because this client talks to the servers of a test.
 
-use super::bytes::masked;
+use super::masked;
 use base64::Engine;
 use base64::prelude::BASE64_STANDARD;
 use num_bigint::BigUint;
@@ -95,7 +98,6 @@ fn take_number(rest: &mut &[u8]) -> Option<Vec<u8>> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::login::bytes::hex;
 
     const KEY: &str = "\
 -----BEGIN PUBLIC KEY-----
@@ -109,7 +111,8 @@ viaeVOWc41xcaP01Zni463vCk5mKcQjMxzKTgIjG5hoM+9nQXol0IxaXKgA9TZ1t
     #[test]
     fn a_message_is_always_encrypted_to_the_same_bytes() {
         let encrypted = PublicKey::from_pem(KEY).unwrap().encrypt(b"secret\0").unwrap();
-        assert_eq!(hex(&Sha1::digest(encrypted)), "82930e7e3860fdb18f7ea48828dc4671bfc1f4a1");
+        let hash = BigUint::from_bytes_be(&Sha1::digest(encrypted));
+        assert_eq!(format!("{hash:x}"), "82930e7e3860fdb18f7ea48828dc4671bfc1f4a1");
     }
 
     #[test]

@@ -9,7 +9,7 @@
 
 use super::mysql_wire::{END_OR_SWITCH, OK, execute, malformed, read, write};
 use crate::connector::SendError;
-use crate::login::bytes::masked;
+use crate::login::masked;
 use crate::login::rsa::PublicKey;
 use crate::rows;
 use crate::session::Connection;

@@ -1,23 +1,17 @@
 //! Logs in to PostgreSQL: without a password, or with one in clear text, by MD5 or by SCRAM-SHA-256.
+//!
+//! In virtual time the system's randomness follows from the seed, and so does the nonce of SCRAM.
 
-use super::postgres_wire::{PROTOCOL, error_field, read, server_error, write};
+use super::postgres_wire::{error_field, malformed, read, server_error, write};
 use crate::connector::SendError;
-use crate::login::bytes::hex;
-use crate::login::scram::{self, BadChallenge};
+use crate::login;
 use crate::session::Connection;
-use crate::{login, net, rows};
 use aftermath_core::servers::Server;
-use md5::{Digest, Md5};
-
-const VERSION_3: u32 = 3 << 16;
-
-// The kinds of the server's authentication messages.
-const AUTHENTICATED: u32 = 0;
-const WANTS_CLEARTEXT: u32 = 3;
-const WANTS_MD5: u32 = 5;
-const WANTS_SASL: u32 = 10;
-const SASL_CHALLENGE: u32 = 11;
-const SASL_SIGNATURE: u32 = 12;
+use fallible_iterator::FallibleIterator;
+use postgres_protocol::authentication::md5_hash;
+use postgres_protocol::authentication::sasl::{ChannelBinding, SCRAM_SHA_256, ScramSha256};
+use postgres_protocol::message::backend::Message;
+use postgres_protocol::message::frontend;
 
 /// The class of SQLSTATEs for a wrong user or password.
 const INVALID_AUTHORIZATION: &str = "28";
@@ -25,89 +19,76 @@ const INVALID_AUTHORIZATION: &str = "28";
 /// Starts a session on a new connection.
 pub fn log_in(connection: &mut Connection, server: &Server) -> Result<(), SendError> {
     let Server { user, database, password, .. } = server;
-    let parameters = format!(
-        "user\0{user}\0database\0{database}\0client_encoding\0UTF8\0application_name\0aftermath\0\0"
-    );
-    write(connection, b"", &[&VERSION_3.to_be_bytes(), parameters.as_bytes()].concat())?;
+    let parameters = [
+        ("user", user.as_str()),
+        ("database", database),
+        ("client_encoding", "UTF8"),
+        ("application_name", "aftermath"),
+    ];
+    write(connection, |out| frontend::startup_message(parameters, out))?;
     loop {
-        match next_request(connection)? {
-            (AUTHENTICATED, _) => break,
-            (WANTS_CLEARTEXT, _) => write(connection, b"p", format!("{password}\0").as_bytes())?,
-            (WANTS_MD5, salt) => write(connection, b"p", md5_answer(server, &salt).as_bytes())?,
-            (WANTS_SASL, mechanisms) if offers_scram(&mechanisms) => prove(connection, password)?,
+        let answer = match next_message(connection)? {
+            Message::AuthenticationOk => break,
+            Message::AuthenticationCleartextPassword => password.clone(),
+            Message::AuthenticationMd5Password(request) => {
+                md5_hash(user.as_bytes(), password.as_bytes(), request.salt())
+            }
+            Message::AuthenticationSasl(offer)
+                if offer.mechanisms().any(|name| Ok(name == SCRAM_SHA_256))? =>
+            {
+                prove(connection, password)?;
+                continue;
+            }
             _ => {
                 return Err(SendError::Rejected(format!(
                     "PostgreSQL asks `{user}` for a kind of authentication that aftermath lacks: \
                      use `scram-sha-256`, `md5`, `password` or `trust` in pg_hba.conf"
                 )));
             }
-        }
+        };
+        write(connection, |out| frontend::password_message(answer.as_bytes(), out))?;
     }
     // The server's settings come before it is ready for a query.
-    while next_message(connection)?.0 != b'Z' {}
+    while !matches!(next_message(connection)?, Message::ReadyForQuery(_)) {}
     Ok(())
-}
-
-fn md5_answer(server: &Server, salt: &[u8]) -> String {
-    let stored = hex(&Md5::digest(format!("{}{}", server.password, server.user)));
-    format!("md5{}\0", hex(&Md5::digest([stored.as_bytes(), salt].concat())))
-}
-
-fn offers_scram(mechanisms: &[u8]) -> bool {
-    mechanisms.split(|byte| *byte == 0).any(|name| name == scram::MECHANISM.as_bytes())
 }
 
 /// Goes through the four messages of SCRAM.
 fn prove(connection: &mut Connection, password: &str) -> Result<(), SendError> {
-    let first = scram::first_message();
-    let length = (first.len() as u32).to_be_bytes();
-    let choice = [scram::MECHANISM.as_bytes(), b"\0", &length, first.as_bytes()].concat();
-    write(connection, b"p", &choice)?;
+    let mut scram = ScramSha256::new(password.as_bytes(), ChannelBinding::unsupported());
+    write(connection, |out| frontend::sasl_initial_response(SCRAM_SHA_256, scram.message(), out))?;
 
-    let (SASL_CHALLENGE, challenge) = next_request(connection)? else { return Err(malformed()) };
-    let answer = scram::answer(password, &rows::text_of(&challenge)).map_err(bad_challenge)?;
-    write(connection, b"p", answer.proof.as_bytes())?;
+    let Message::AuthenticationSaslContinue(challenge) = next_message(connection)? else {
+        return Err(malformed().into());
+    };
+    scram.update(challenge.data()).map_err(|error| {
+        SendError::Rejected(format!(
+            "cannot answer PostgreSQL's challenge: {error}. Check that `scram_iterations` was at \
+             most 100000 when the password was set"
+        ))
+    })?;
+    write(connection, |out| frontend::sasl_response(scram.message(), out))?;
 
-    match next_request(connection)? {
-        (SASL_SIGNATURE, signature) if signature == answer.signature.as_bytes() => Ok(()),
-        _ => Err(malformed()),
+    match next_message(connection)? {
+        Message::AuthenticationSaslFinal(proof) if scram.finish(proof.data()).is_ok() => Ok(()),
+        _ => Err(malformed().into()),
     }
 }
 
-fn bad_challenge(error: BadChallenge) -> SendError {
-    match error {
-        BadChallenge::Malformed => malformed(),
-        BadChallenge::TooManyRounds(rounds) => SendError::Rejected(format!(
-            "PostgreSQL asks for {rounds} rounds of SCRAM: set `scram_iterations` to at most {} \
-             before the password is set",
-            scram::ROUNDS_MAX
-        )),
-    }
-}
-
-/// The kind and the data of the next authentication message.
-fn next_request(connection: &mut Connection) -> Result<(u32, Vec<u8>), SendError> {
+/// The next message that is no notice. One that reports an error becomes that error.
+fn next_message(connection: &mut Connection) -> Result<Message, SendError> {
     loop {
-        if let (b'R', body) = next_message(connection)? {
-            let (kind, data) = body.split_first_chunk().ok_or_else(malformed)?;
-            return Ok((u32::from_be_bytes(*kind), data.to_vec()));
+        match read(connection)? {
+            Message::NoticeResponse(_) => {}
+            Message::ErrorResponse(fields) => {
+                let error = server_error(&fields, "");
+                let code = error_field(&fields, b'C').unwrap_or_default();
+                if code.starts_with(INVALID_AUTHORIZATION) {
+                    return Err(SendError::Rejected(login::refused(error)));
+                }
+                return Err(error);
+            }
+            message => return Ok(message),
         }
     }
-}
-
-/// The tag and the body of the next message. One that reports an error becomes that error.
-fn next_message(connection: &mut Connection) -> Result<(u8, Vec<u8>), SendError> {
-    let (tag, body) = read(connection)?;
-    if tag != b'E' {
-        return Ok((tag, body));
-    }
-    let error = server_error(&body, "");
-    if error_field(&body, b'C').is_some_and(|code| code.starts_with(INVALID_AUTHORIZATION)) {
-        return Err(SendError::Rejected(login::refused(error)));
-    }
-    Err(error)
-}
-
-fn malformed() -> SendError {
-    net::malformed(PROTOCOL).into()
 }

@@ -5,88 +5,75 @@ use crate::connector::SendError;
 use crate::limits::RecordTally;
 use crate::session::Connection;
 use crate::{net, rows};
+use bytes::BytesMut;
+use fallible_iterator::FallibleIterator;
+use postgres_protocol::message::backend::{DataRowBody, ErrorResponseBody, Message};
+use postgres_protocol::message::frontend;
 use std::io::{self, Read, Write};
-
-pub const PROTOCOL: &str = "PostgreSQL's protocol";
 
 /// Runs statements, and returns the results of those that are queries.
 pub fn execute(connection: &mut Connection, statements: &str) -> Result<Vec<Table>, SendError> {
     if statements.contains('\0') {
         return Err(SendError::Rejected("PostgreSQL takes no text with a zero byte".to_string()));
     }
-    write(connection, b"Q", format!("{statements}\0").as_bytes())?;
+    write(connection, |out| frontend::query(statements, out))?;
     let mut tables: Vec<Table> = Vec::new();
     let mut tally = RecordTally::default();
     loop {
         match read(connection)? {
-            (b'T', body) => {
-                let columns = column_names(&body).ok_or_else(|| net::malformed(PROTOCOL))?;
+            Message::RowDescription(description) => {
+                let names = description.fields().map(|field| Ok(field.name().to_string()));
+                let columns = names.collect().map_err(|_| malformed())?;
                 tables.push(Table { columns, records: Vec::new() });
             }
-            (b'D', body) => match (tables.last_mut(), cells(&body)) {
-                (Some(table), Some(cells)) => {
-                    tally.add(&cells)?;
-                    table.records.push(cells);
-                }
-                _ => return Err(net::malformed(PROTOCOL).into()),
-            },
-            (b'G', _) => {
+            Message::DataRow(record) => {
+                let cells = cells(&record).map_err(|_| malformed())?;
+                tally.add(&cells)?;
+                tables.last_mut().ok_or_else(malformed)?.records.push(cells);
+            }
+            Message::CopyInResponse(_) => {
                 let advice = "COPY FROM STDIN works only in psql: write INSERT statements";
                 return Err(SendError::Rejected(advice.to_string()));
             }
-            (b'E', fields) => return Err(server_error(&fields, statements)),
-            (b'Z', status) if status == b"I" => return Ok(tables),
-            (b'Z', _) => return Err(left_open()),
+            Message::ErrorResponse(fields) => return Err(server_error(&fields, statements)),
+            Message::ReadyForQuery(ready) if ready.status() == b'I' => return Ok(tables),
+            Message::ReadyForQuery(_) => return Err(left_open()),
             _ => {}
         }
     }
 }
 
-pub fn write(connection: &mut Connection, tag: &[u8], body: &[u8]) -> io::Result<()> {
-    let length = u32::try_from(body.len() + 4).map_err(io::Error::other)?;
-    connection.get_mut().write_all(&[tag, &length.to_be_bytes(), body].concat())
+/// Sends the message that `encode` writes.
+pub fn write(
+    connection: &mut Connection,
+    encode: impl FnOnce(&mut BytesMut) -> io::Result<()>,
+) -> io::Result<()> {
+    let mut message = BytesMut::new();
+    encode(&mut message)?;
+    connection.get_mut().write_all(&message)
 }
 
-/// The tag and the body of the next message.
-pub fn read(connection: &mut Connection) -> io::Result<(u8, Vec<u8>)> {
+pub fn read(connection: &mut Connection) -> io::Result<Message> {
     let mut header = [0; 5];
     connection.read_exact(&mut header)?;
-    let [tag, length @ ..] = header;
-    let length = u32::from_be_bytes(length).checked_sub(4);
-    let length = length.ok_or_else(|| net::malformed(PROTOCOL))?;
-    Ok((tag, net::read_bytes(connection, length.into())?))
+    let [_tag, length @ ..] = header;
+    let length = u32::from_be_bytes(length).checked_sub(4).ok_or_else(malformed)?;
+    let mut message = BytesMut::from(&header[..]);
+    message.extend_from_slice(&net::read_bytes(connection, length.into())?);
+    Message::parse(&mut message).ok().flatten().ok_or_else(malformed)
 }
 
-fn column_names(description: &[u8]) -> Option<Vec<String>> {
-    /// The bytes after each name, which describe the origin and the type of the column.
-    const DETAILS: usize = 18;
-    let (count, mut rest) = description.split_first_chunk()?;
-    let mut names = Vec::new();
-    for _ in 0..u16::from_be_bytes(*count) {
-        let end = rest.iter().position(|byte| *byte == 0)?;
-        names.push(rows::text_of(&rest[..end]));
-        rest = rest.get(end + 1 + DETAILS..)?;
-    }
-    Some(names)
+pub fn malformed() -> io::Error {
+    net::malformed("PostgreSQL's protocol")
 }
 
-fn cells(record: &[u8]) -> Option<Vec<Option<String>>> {
-    let (count, mut rest) = record.split_first_chunk()?;
-    let mut cells = Vec::new();
-    for _ in 0..u16::from_be_bytes(*count) {
-        let (length, after_length) = rest.split_first_chunk()?;
-        rest = after_length;
-        // NULL has the length -1.
-        match usize::try_from(i32::from_be_bytes(*length)) {
-            Ok(length) => cells.push(Some(rows::text_of(rest.split_off(..length)?))),
-            Err(_) => cells.push(None),
-        }
-    }
-    Some(cells)
+fn cells(record: &DataRowBody) -> io::Result<Vec<Option<String>>> {
+    let text = |range| rows::text_of(&record.buffer()[range]);
+    record.ranges().map(|range| Ok(range.map(text))).collect()
 }
 
 /// The server's message with its detail and hint, and the line if the statements have several.
-pub fn server_error(fields: &[u8], statements: &str) -> SendError {
+pub fn server_error(fields: &ErrorResponseBody, statements: &str) -> SendError {
     let mut text = error_field(fields, b'M').unwrap_or_default();
     if let Some(position) = error_field(fields, b'P').and_then(|text| text.parse().ok())
         && statements.trim().contains('\n')
@@ -104,7 +91,7 @@ pub fn server_error(fields: &[u8], statements: &str) -> SendError {
     }
 }
 
-pub fn error_field(fields: &[u8], tag: u8) -> Option<String> {
-    let mut fields = fields.split(|byte| *byte == 0);
-    fields.find_map(|field| field.strip_prefix(&[tag])).map(rows::text_of)
+pub fn error_field(error: &ErrorResponseBody, tag: u8) -> Option<String> {
+    let field = error.fields().find(|field| Ok(field.type_() == tag)).ok()??;
+    Some(rows::text_of(field.value_bytes()))
 }

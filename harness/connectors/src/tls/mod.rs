@@ -6,11 +6,10 @@
 //! |---|---|
 //! | `files` | the names of those files |
 //! | `authority` | makes the authority of a run, and the certificate of its stand-ins |
-//! | `der` | the encoding of certificates |
 //! | `server` | a stand-in's end of a connection |
 //! | `secrets` | the secrets of each connection, which the stand-in leaves for the simulator |
 //! | `decryption` | reads a connection with those secrets, so that its steps have names |
-//! | `absent` | takes the place of the last five in a build without the feature |
+//! | `absent` | takes the place of the last four in a build without the feature |
 
 pub mod files;
 
@@ -18,8 +17,6 @@ pub mod files;
 mod authority;
 #[cfg(feature = "https")]
 mod decryption;
-#[cfg(feature = "https")]
-mod der;
 #[cfg(feature = "https")]
 mod secrets;
 #[cfg(feature = "https")]

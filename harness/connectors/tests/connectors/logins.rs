@@ -7,16 +7,19 @@ use std::io::{Read, Write};
 use std::net::Shutdown;
 use std::sync::mpsc::channel;
 
-/// Logs in to a server that sends these bytes. Returns the outcome, and all that the client has sent.
-fn log_in(protocol: Protocol, replies: Vec<u8>) -> (Result<(), String>, Vec<u8>) {
-    let server = Server {
+fn account(protocol: Protocol) -> Server {
+    Server {
         protocol: Some(protocol),
         user: "ann".to_string(),
         password: "secret".to_string(),
         ..Server::default()
-    };
+    }
+}
+
+/// Logs in to a server that sends these bytes. Returns the outcome, and all that the client has sent.
+fn log_in(protocol: Protocol, replies: Vec<u8>) -> (Result<(), String>, Vec<u8>) {
     let (sender, receiver) = channel();
-    let mut connector = scripted(server, move |mut stream| {
+    let mut connector = scripted(account(protocol), move |mut stream| {
         stream.write_all(&replies).unwrap();
         stream.shutdown(Shutdown::Write).unwrap();
         let mut sent = Vec::new();
@@ -68,12 +71,31 @@ fn postgres_gets_the_md5_of_password_user_and_salt() {
 
 #[test]
 fn a_server_that_cannot_sign_the_proof_of_scram_is_not_used() {
-    let challenge = "R\0\0\0\x0br=aftermathaftermathaftermx,s=c2FsdA==,i=2";
+    let mut connector = scripted(account(Protocol::Postgres), |mut stream| {
+        stream.write_all(&messages(&["R\0\0\0\x0aSCRAM-SHA-256\0\0"])).unwrap();
+        let mut sent = Vec::new();
+        while !sent.ends_with(b",r=") {
+            sent.push(0);
+            stream.read_exact(sent.last_chunk_mut::<1>().unwrap()).unwrap();
+        }
+        let mut nonce = [0; 24];
+        stream.read_exact(&mut nonce).unwrap();
+        let challenge = format!(
+            "R\0\0\0\x0br={}x,s=c2FsdA==,i=2",
+            nonce.map(char::from).iter().collect::<String>()
+        );
+        let replies = messages(&[&challenge, "R\0\0\0\x0cv=AAAA", "R\0\0\0\0", "ZI", "ZI"]);
+        stream.write_all(&replies).unwrap();
+        let _ = stream.read_to_end(&mut sent);
+    });
+    assert_has(connector.ping().unwrap_err().to_string(), "does not speak PostgreSQL's protocol");
+}
+
+#[test]
+fn a_challenge_of_scram_must_continue_the_nonce() {
     let offer = "R\0\0\0\x0aSCRAM-SHA-256\0\0";
-    let replies = messages(&[offer, challenge, "R\0\0\0\x0cv=AAAA", "R\0\0\0\0", "ZI", "ZI"]);
-    let (outcome, sent) = log_in(Protocol::Postgres, replies);
-    assert_has(String::from_utf8_lossy(&sent), "c=biws,r=aftermathaftermathaftermx,p=");
-    assert_has(outcome.unwrap_err(), "does not speak PostgreSQL's protocol");
+    let replies = messages(&[offer, "R\0\0\0\x0br=other,s=c2FsdA==,i=2"]);
+    assert_has(log_in(Protocol::Postgres, replies).0.unwrap_err(), "challenge: invalid nonce");
 }
 
 #[test]

@@ -147,7 +147,11 @@ impl Project {
         let is_saved = is_json && further.is_empty();
         let override_file = override_of(file).filter(|_| further.is_empty());
         let (json, warnings) = if is_saved {
-            (ConfigFile::read(file).map_err(|error| error.message)?.text, BTreeSet::new())
+            let saved = ConfigFile::read(file).map_err(|error| error.message)?;
+            if saved.is_lossy {
+                return Err("it is not UTF-8: save it as UTF-8, as Compose prints it".to_string());
+            }
+            (saved.text, BTreeSet::new())
         } else {
             resolve(files.iter().chain(&override_file))?
         };
