@@ -80,6 +80,7 @@ impl Store {
         match datagram {
             ToStore::Request(request) => self.peer(request.region).request(from, request),
             ToStore::Raft(batch) => batch.into_iter().try_for_each(|(region, bytes)| {
+                #[expect(clippy::disallowed_methods, reason = "another store has encoded them")]
                 let message = Message::parse_from_bytes(&bytes)?;
                 match message.msg_type {
                     MessageType::MsgRequestPreVote | MessageType::MsgRequestVote
