@@ -135,7 +135,7 @@ fn each_error_of_a_cluster_is_reported_once() {
         ("\"set\"", "\"set\"\nkeys = 2", "`keys` does not apply to the workload `set`"),
         ("\"set\"", "\"set\"\nordered = false", "it applies to `queue`"),
         ("\"set\"", "\"kv\"\nreads = true", "`reads` does not apply"),
-        ("\"set\"", "\"kv\"\nclaims = \"at-most-once\"", "`claims` does not apply"),
+        ("\"set\"", "\"kv\"\nclaims = \"at-most-once\"", "`guarantee` does not apply"),
         ("\"set\"", "\"set\"\nlength = \"100000s\"", "the maximum is 5000000"),
         ("[client]", "[input]\nrate_per_s = 1\n[client]", "`input` does not apply"),
         ("[client]", "[network]\njitter = \"1ms\"\n[client]", "the fault `slow-link`"),

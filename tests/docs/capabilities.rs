@@ -21,7 +21,7 @@ pub const KEYS: &[Feature] = &[
 const INPUT: &str = "input = { rate_per_s = 100, generated = { tuples = 20, keys = 2 } }\n";
 
 fn engine(name: &str) -> String {
-    format!("engine = {{ name = \"{name}\", promises = [\"at-least-once\"] }}\n{INPUT}")
+    format!("engine = {{ name = \"{name}\", guarantee = [\"at-least-once\"] }}\n{INPUT}")
 }
 
 /// A cluster whose only role is called `engine`, so that the faults of engines have their target.

@@ -135,7 +135,7 @@ while True:
 END
     cat >queue.toml <<'END'
 seeds = "0..1"
-engine = { name = "embedded", consumer = ["python3", "consumer.py"], promises = ["at-least-once"] }
+engine = { name = "embedded", consumer = ["python3", "consumer.py"], guarantee = ["at-least-once"] }
 input = { generated = { tuples = 100, keys = 10 }, rate_per_s = 100 }
 END
 }

@@ -78,7 +78,7 @@ fn settings_and_expectations() {
         [service]
         name = "queue"
         variants = ["fast"]
-        claims = "at-most-once"
+        guarantee = "at-most-once"
         warm_up = "7ms"
         patience = "8ms"
         filters = true

@@ -164,6 +164,16 @@ fn an_engine_runs_under_each_promise() {
 }
 
 #[test]
+fn a_case_of_a_matrix_keeps_the_name_of_its_key_as_it_is_written() {
+    for key in ["guarantee", "promises"] {
+        let case = format!("[[case]]\nname = 'a'\nmatrix.'engine.{key}' = [['at-most-once']]");
+        let services = good(read(&format!("{ENGINE}{case}"))).services;
+        assert_eq!(services[0].name, format!("a, engine.{key}=['at-most-once']"));
+        assert_eq!(services[0].config.claims, Claims::AtMostOnce);
+    }
+}
+
+#[test]
 fn an_engine_that_is_written_reads_as_it_was_and_its_setting_names_no_path() {
     let own = "\"broker\", options = { sync = \"never\" }, consumer = [\"/usr/bin/sh\", \"-c\", \"/home/a/own --fast\"]";
     let config = good(read(&ENGINE.replace("\"broker\"", own))).services[2].config.clone();

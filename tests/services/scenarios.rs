@@ -282,6 +282,6 @@ fn a_broken_run_shrinks_to_one_fault_and_few_inputs() {
     let shrunk = shrink(&scenario, &scenario.services[0], id, &limits).expect("it is broken");
     assert!(shrunk.is_smallest, "{}", shrunk.evaluations);
     assert_eq!((shrunk.after.faults, shrunk.after.tuples), (1, 1), "{}", shrunk.text);
-    assert!(shrunk.text.contains("claims = \"at-least-once\""), "{}", shrunk.text);
+    assert!(shrunk.text.contains("guarantee = \"at-least-once\""), "{}", shrunk.text);
     assert_eq!(records(&shrunk.text)[0].status, Status::Broken);
 }

@@ -14,7 +14,7 @@ input = { generated = { tuples = 50, keys = 2 }, rate_per_s = 50 }
 "#;
 
 const ENGINE: &str = r#"
-engine = { name = "simulated", promises = ["at-least-once"] }
+engine = { name = "simulated", guarantee = ["at-least-once"] }
 input = { generated = { tuples = 20, keys = 2 }, rate_per_s = 50 }
 "#;
 

@@ -100,7 +100,7 @@ drain_within = "20s"
 input = { rate_per_s = 100, generated = { tuples = 1, keys = 1 } }
 [engine]
 name = "embedded"
-promises = ["at-least-once"]
+guarantee = ["at-least-once"]
 consumer = ["python3", "consumer.py", "the upload ended with exit status: 0"]
 "#;
     let file = scratch.write("consumer.toml", scenario);

@@ -4,6 +4,7 @@
 use crate::config::{Bound, Case, Draws, Expect, ServiceCase};
 use crate::document::{Document, at, join};
 use crate::draw::{All, Drawable, DrawnSettings, Layer, Rest, TABLES};
+use crate::former_keys;
 use crate::overrides::{ValueList, lists, overrides};
 use crate::run::Reader;
 use crate::sections::Header;
@@ -472,6 +473,10 @@ fn at_point(document: &Document, draft: &Draft, mut point: usize) -> (String, Ve
     for Override { path, source, .. } in &chosen {
         let words: Vec<&str> = document.written(source).split_whitespace().collect();
         let text: String = words.join(" ").chars().filter(|c| !c.is_control()).collect();
+        // Baselines know a case by its name, so that keeps the key as it is written.
+        let list = source.rsplit_once('.').map_or("", |(list, _)| list);
+        let is_former = !document.source.text[document.place(list).key].contains("guarantee");
+        let path = former_keys::former(path).filter(|_| is_former).unwrap_or(path);
         name += &format!(", {path}={text}");
     }
     (name, chosen)

@@ -1,5 +1,6 @@
 //! A TOML file as JSON, which the schema is about, with the place of each value in the text.
 
+use crate::former_keys;
 use crate::lookalikes::Lookalike;
 use aftermath_core::hash::TraceHash;
 use aftermath_tables::diagnostic::{Diagnostic, Source};
@@ -65,14 +66,14 @@ impl<'t> Document<'t> {
         let mut table = Value::Object(Map::new());
         for (key, node) in entries {
             key.get_ref().hash(&mut self.hash);
-            let inner = join(path, key.get_ref());
             let place = Place { key: key.span(), value: node.span() };
+            let key = former_keys::present(path, key.get_ref());
+            let inner = join(path, &key);
             let value = self.value(&inner, node);
             self.places.entry(inner).or_insert(place);
             let dots = if has_paths(path) { DOTS_MAX } else { 0 };
-            let is_path = key.get_ref().matches('.').count() <= dots;
-            let keys =
-                if is_path { key.get_ref().split('.').collect() } else { vec![&**key.get_ref()] };
+            let is_path = key.matches('.').count() <= dots;
+            let keys = if is_path { key.split('.').collect() } else { vec![key.as_str()] };
             let value = keys.into_iter().rfold(value, |value, key| {
                 Value::Object(Map::from_iter([(key.to_string(), value)]))
             });

@@ -34,6 +34,7 @@ mod events;
 mod expect;
 pub mod fault_table;
 mod faults;
+mod former_keys;
 pub mod formulas;
 mod graph;
 mod graph_rules;
@@ -244,7 +245,9 @@ fn parse_with(
     let errors = Errors::default();
     for path in &document.twice {
         let wrong = Problem::new(format!("`{path}` is written twice"));
-        errors.note(&document.place(path).key, wrong);
+        let is_guarantee = path.ends_with(".guarantee");
+        let help = "`claims` and `promises` are other names for it: remove one of the two";
+        errors.note(&document.place(path).key, if is_guarantee { wrong.help(help) } else { wrong });
     }
     let schema = Schema::shared(registry);
     let recordings = Arc::new(Recordings::new(base_dir));

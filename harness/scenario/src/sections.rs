@@ -284,12 +284,8 @@ pub struct Service {
     pub variants: Option<Vec<String>>,
     /// Options that the service declares, see `aftermath list services`.
     pub options: ServiceOptions,
-    /// The delivery guarantee that the service claims for each accepted input. Default:
-    /// exactly-once.
-    #[serde(skip_serializing)]
-    pub guarantee: Option<Claims>,
-    /// Another name for `guarantee`.
-    pub claims: Claims,
+    /// The delivery guarantee that the service claims for each accepted input.
+    pub guarantee: Claims,
     /// The delay from starting the hosts to the first input.
     #[default(Span::ms(500))]
     pub warm_up: Span,
@@ -315,12 +311,8 @@ pub struct Engine {
     pub options: EngineOptions,
     /// The delivery guarantees to test, which take the place of strategies: the consumer runs once
     /// for each. Default: all three.
-    #[serde(skip_serializing)]
     #[schemars(length(min = 1), extend("uniqueItems" = true))]
     pub guarantee: Option<Vec<Claims>>,
-    /// Another name for `guarantee`.
-    #[schemars(length(min = 1), extend("uniqueItems" = true))]
-    pub promises: Option<Vec<Claims>>,
     /// Your consumer: its program and arguments, started in the scenario's directory.
     #[schemars(length(min = 1))]
     pub consumer: Option<Vec<String>>,

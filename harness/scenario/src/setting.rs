@@ -67,14 +67,14 @@ fn hosts_setting(config: &ServiceConfig, folder: &Path) -> BTreeMap<String, Vec<
     }
     let told: &[&str] = match config.engine() {
         Some(_) => &[],
-        None => &["network.latency", "service.claims"],
+        None => &["network.latency", "service.guarantee"],
     };
     let mut all = service_keys(config, |file| named(file, folder), told);
     if let Some(Value::Object(service)) = all.get_mut("service") {
         service.shift_remove("variants");
     }
     if let Some(Value::Object(engine)) = all.get_mut("engine") {
-        engine.shift_remove("promises");
+        engine.shift_remove("guarantee");
         let words = engine.get_mut("consumer").and_then(Value::as_array_mut).into_iter().flatten();
         // The path of a program is one on some computer; in a line for a shell, too.
         for word in words {
@@ -178,6 +178,14 @@ fn by_section(run: Map<String, Value>) -> BTreeMap<String, Vec<String>> {
             ("strategy" | "mixture" | "plant" | "system" | "real_job", _) => {}
             ("fault", Value::Array(faults)) => {
                 all.insert(name, faults.iter().map(|fault| lines(fault).join(", ")).collect());
+            }
+            ("service" | "workload", table) => {
+                // Records keep the former name, so that baselines find no changed setting.
+                let stored = |line: String| match line.strip_prefix("guarantee = ") {
+                    Some(value) => format!("claims = {value}"),
+                    None => line,
+                };
+                all.insert(name, lines(&table).into_iter().map(stored).collect());
             }
             (_, table @ Value::Object(_)) => drop(all.insert(name, lines(&table))),
             (_, value) => {

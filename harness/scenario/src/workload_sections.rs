@@ -50,10 +50,7 @@ pub struct Workload {
          Default: exactly-once, or `service.guarantee`.",
         kinds_with(|data_type| data_type.settings.claims)
     ))]
-    #[serde(skip_serializing)]
     pub guarantee: Option<Claims>,
-    /// Another name for `guarantee`.
-    pub claims: Option<Claims>,
     #[schemars(description = format!(
         "Whether the system claims to deliver in order. For {}.",
         kinds_with(|data_type| data_type.settings.ordered)
@@ -144,8 +141,7 @@ impl Workload {
             reads: workload.reads,
             keys: Some(workload.keys),
             isolation: IsolationLevel(workload.isolation),
-            guarantee: None,
-            claims: (claims != Claims::default()).then_some(claims),
+            guarantee: (claims != Claims::default()).then_some(claims),
             ordered: !workload.rules.may_reorder,
             single_leader: workload.single_leader,
             idempotent: workload.idempotent,

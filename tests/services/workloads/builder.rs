@@ -13,7 +13,7 @@ fn every_key_has_a_method() {
     let text = Scenario::of(service("queue", |_| ())).workload(workload).expect(expect).text();
     let file = r#"
         expect.split_brain = { min = "0ns", max = "5ms" }
-        service = { name = "queue", claims = "exactly-once" }
+        service = { name = "queue", guarantee = "exactly-once" }
         [workload]
         kind = "queue"
         rate_per_s = 7

@@ -87,7 +87,7 @@ impl Keys {
 pub struct Settings {
     /// `workload.reads`: the workload reads during the load only on request.
     pub reads: bool,
-    /// `workload.claims` and `--claims`: a weaker guarantee can allow losses or duplicates.
+    /// `workload.guarantee` and `--guarantee`: a weaker guarantee can allow losses or duplicates.
     pub claims: bool,
     /// `workload.ordered` and `--unordered`: values can be allowed to come out of order.
     pub ordered: bool,

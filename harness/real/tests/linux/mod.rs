@@ -174,7 +174,7 @@ fn busy(consumer: &str) -> String {
     let faults: String = (1..9).map(|nth| killed(nth * 100)).collect();
     format!(
         "drain_within = \"300ms\"\n\
-         engine = {{ name = \"embedded\", promises = [\"at-least-once\"], consumer = {consumer} }}\n\
+         engine = {{ name = \"embedded\", guarantee = [\"at-least-once\"], consumer = {consumer} }}\n\
          input = {{ rate_per_s = 2000, generated = {{ tuples = 2000, keys = 1 }} }}\n{faults}"
     )
 }

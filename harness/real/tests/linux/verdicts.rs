@@ -87,7 +87,7 @@ impl Case {
         let rate = if *fault == PAUSE { 4 } else { 12 };
         let scenario = format!(
             "seeds = '0..1'\n{settings}\nengine.name = 'embedded'\n\
-             engine.promises = ['{guarantee}']\nengine.consumer = {command:?}\n\
+             engine.guarantee = ['{guarantee}']\nengine.consumer = {command:?}\n\
              input = {{ rate_per_s = {rate}, generated = {{ tuples = {INPUTS}, keys = 3 }} }}\n\
              [[fault]]\nat = '2s'\n{fault}\n"
         );

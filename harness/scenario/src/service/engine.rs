@@ -68,6 +68,6 @@ pub fn entry(settings: &Settings, said: &Engine, reader: &Reader) -> Option<Serv
 }
 
 pub fn variants(said: &Engine) -> Vec<(Option<&'static str>, Claims)> {
-    let promises = said.promises.clone().unwrap_or_else(|| Claims::ALL.to_vec());
+    let promises = said.guarantee.clone().unwrap_or_else(|| Claims::ALL.to_vec());
     promises.into_iter().map(|claims| (Some(claims.name()), claims)).collect()
 }

@@ -153,24 +153,6 @@ impl fmt::Display for Subject {
     }
 }
 
-/// Leaves only one name of a guarantee in each table. A case may replace one name with the other.
-fn choose_name_of_guarantee(settings: &mut Settings) {
-    for (table, other) in [("service", "claims"), ("workload", "claims"), ("engine", "promises")] {
-        let [own, other] = ["guarantee", other].map(|key| format!("{table}.{key}"));
-        if settings.get(&own).is_none() || settings.get(&other).is_none() {
-            continue;
-        }
-        match (settings.is_set(&own), settings.is_set(&other)) {
-            (true, false) => settings.remove(&other),
-            (false, true) => settings.remove(&own),
-            _ => {
-                let problem = Problem::new(format!("`{other}` is another name for `{own}`"));
-                settings.key_error(&other, problem.help("remove one of the two"));
-            }
-        }
-    }
-}
-
 /// Rejects the keys about the file and its cases that are for strategies.
 pub fn refuse_header(header: &Settings) {
     let subject = Subject::of(header);
@@ -248,7 +230,6 @@ pub fn read(reader: &Reader, mut settings: Settings) -> Vec<ServiceConfig> {
         application::prepare(&mut settings);
     }
     refuse_keys(reader, &mut settings);
-    choose_name_of_guarantee(&mut settings);
     settings.check(&reader.schema, reader.schema.named("Run"), "");
     engine::check_options(&mut settings, reader);
     options::check(&mut settings, reader);
@@ -257,10 +238,8 @@ pub fn read(reader: &Reader, mut settings: Settings) -> Vec<ServiceConfig> {
         return cluster::read(reader, settings).into_iter().collect();
     }
     let mut said: Service = settings.read("service").unwrap_or_default();
-    said.claims = said.guarantee.unwrap_or(said.claims);
     let mut engine: Option<Engine> = settings.get("engine").and_then(|_| settings.read("engine"));
     if let Some(engine) = &mut engine {
-        engine.promises = engine.guarantee.take().or(engine.promises.take());
         engine.pass_through = nodes::pass_through(settings);
     }
     let (kind, service) = match &engine {
@@ -279,10 +258,10 @@ pub fn read(reader: &Reader, mut settings: Settings) -> Vec<ServiceConfig> {
         name: entry.name,
         input: InputSchema::Generated,
     });
-    let workload = workload::read(settings, said.claims, 1);
+    let workload = workload::read(settings, said.guarantee, 1);
     let (input, kept, pace) = match &workload {
         Some((workload, claims)) => {
-            said.claims = *claims;
+            said.guarantee = *claims;
             if settings.get("service.patience").is_none() {
                 said.patience = Time(OPERATION_TIMEOUT);
             }
@@ -330,7 +309,7 @@ pub fn read(reader: &Reader, mut settings: Settings) -> Vec<ServiceConfig> {
         Some(engine) => engine::variants(engine),
         None => {
             let variants = variants(settings, &said, &service).into_iter();
-            variants.map(|variant| (variant, said.claims)).collect()
+            variants.map(|variant| (variant, said.guarantee)).collect()
         }
     };
     variants.into_iter().map(config).collect()

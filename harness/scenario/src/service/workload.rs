@@ -18,7 +18,7 @@ pub fn read(settings: &Settings, claims: Claims, clients: u32) -> Option<(Worklo
     reject_unused_keys(settings, &parsed, model);
     reject_keys_of_clusters(settings);
     check_size(settings, &parsed, clients);
-    let claims = parsed.guarantee.or(parsed.claims).unwrap_or(claims);
+    let claims = parsed.guarantee.unwrap_or(claims);
     let data_type = DataType::of(model);
     let claims = if data_type.settings.claims { claims } else { Claims::ExactlyOnce };
     let workload = Workload {
@@ -67,10 +67,8 @@ fn reject_unused_keys(settings: &Settings, parsed: &sections::Workload, model: M
     {
         settings.key_error("workload.keys", Problem::new(too_few).help("raise it, or remove it"));
     }
-    for (key, claims) in [("guarantee", parsed.guarantee), ("claims", parsed.claims)] {
-        let is_default = claims.unwrap_or_default() == Claims::default();
-        check(key, is_default, |data_type| data_type.settings.claims);
-    }
+    let is_default = parsed.guarantee.unwrap_or_default() == Claims::default();
+    check("guarantee", is_default, |data_type| data_type.settings.claims);
     check("idempotent", !parsed.idempotent, |data_type| data_type.settings.idempotent);
     check("ordered", parsed.ordered, |data_type| data_type.settings.ordered);
     let may_seek = parsed.consumers == Consumers::MaySeek;

@@ -152,7 +152,7 @@ impl ServiceScenario {
     /// once by default.
     #[must_use]
     pub fn claims(mut self, claims: Guarantee) -> ServiceScenario {
-        self.settings.set("claims", string(claims.name()));
+        self.settings.set("guarantee", string(claims.name()));
         self
     }
 
