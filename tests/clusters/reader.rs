@@ -6,9 +6,9 @@ use aftermath_core::cluster::Action;
 use aftermath_core::faults::FaultSettings;
 use aftermath_core::hosts::{Capabilities, HostAt, HostPlace, Hosts, Request, Response, RunError};
 use aftermath_core::seed::Seed;
-use aftermath_core::workload::{Burst, WorkloadPlan};
+use aftermath_core::workload::{Burst, LoadPlan, Traffic};
 use aftermath_core::{Registry, ServiceEntry};
-use aftermath_judge::plan::workload_run;
+use aftermath_judge::plan::load_run;
 use aftermath_scenario::config::{Scenario, ServiceConfig};
 use aftermath_scenario::{Heading, parse, service_setting, write_service};
 use aftermath_systems::protocol::SECOND;
@@ -64,9 +64,9 @@ fn config(text: &str) -> ServiceConfig {
 }
 
 #[track_caller]
-fn plan(text: &str, seed: u64) -> WorkloadPlan {
+fn plan(text: &str, seed: u64) -> LoadPlan {
     let config = config(text);
-    workload_run(&config, config.workload().unwrap(), Seed(seed), 0)
+    load_run(&config, Traffic::Workload(config.workload().unwrap().clone()), Seed(seed), 0)
 }
 
 fn with_fault(fault: &str) -> String {
@@ -92,7 +92,7 @@ fn a_cluster_gets_its_defaults() {
     let plan = plan(CLUSTER, 7);
     assert_eq!((plan.seed, plan.start_ns, plan.timeout_ns), (7, 0, 5 * SECOND));
     assert_eq!((plan.drain_ns, plan.default_drain), (30 * SECOND, true));
-    let workload = plan.workload;
+    let workload = plan.workload();
     assert_eq!((workload.model, workload.rules), (Model::Set, Rules::default()));
     assert_eq!((workload.rate_per_s, workload.steady_ppm), (20, 800_000));
     assert_eq!((workload.length_ns, workload.after_ns), (5 * SECOND, 3 * SECOND));
@@ -356,9 +356,9 @@ fn a_service_takes_a_workload_in_place_of_an_input() {
     let default = plan(SERVICE, 0);
     assert_eq!((default.start_ns, default.timeout_ns), (SECOND / 2, SECOND));
     let text = SERVICE.replace("[workload]", "claims = \"at-least-once\"\n[workload]");
-    let rules = plan(&format!("{text}ordered = false"), 0).workload.rules;
+    let rules = plan(&format!("{text}ordered = false"), 0).workload().rules;
     assert_eq!(rules, Rules { may_lose: false, may_duplicate: true, may_reorder: true });
-    let rules = plan(&format!("{text}claims = \"at-most-once\""), 0).workload.rules;
+    let rules = plan(&format!("{text}claims = \"at-most-once\""), 0).workload().rules;
     assert_eq!(rules, Rules { may_lose: true, ..Rules::default() });
     rejects(&format!("{SERVICE}[input]\nrate_per_s = 1"), "`input` does not apply");
     rejects(&format!("{SERVICE}[client]\nrun = \"a\""), "`client` is for clusters");
@@ -371,7 +371,7 @@ fn consumers_are_declared_only_for_a_log_that_is_polled() {
         format!("{head}[workload]\nconsumers = 'no-seek'\n{keys}")
     };
     assert_eq!(
-        plan(&declaring("kind = 'log'\nreads = true"), 0).workload.consumers.name(),
+        plan(&declaring("kind = 'log'\nreads = true"), 0).workload().consumers.name(),
         "no-seek"
     );
     rejects(&declaring("kind = 'log'"), "`consumers` has no effect, because no client polls");
@@ -388,9 +388,9 @@ fn actions_and_bursts_are_read_and_written() {
          [[fault]]\ncommand = {{ node = 'leader', action = 'compact' }}\nat = '1s'\n"
     );
     let planned = plan(&text, 0);
-    assert_eq!(planned.workload.overlap_ppm, Some(0));
+    assert_eq!(planned.workload().overlap_ppm, Some(0));
     let burst = Burst { at_ns: 2 * SECOND, for_ns: SECOND, operations: 200 };
-    assert_eq!(planned.workload.bursts, [burst]);
+    assert_eq!(planned.workload().bursts, [burst]);
     assert_eq!(planned.faults[0].settings, FaultSettings::of_action("compact"));
     let action = Action {
         name: "compact".into(),

@@ -65,7 +65,7 @@ impl Hosts for Mock {
     }
 
     fn execute(&self, request: &Request) -> Result<Response, RunError> {
-        let Request::Workload(plan) = request else { panic!("a workload has no reference run") };
+        let Request::Load(plan) = request else { panic!("a workload has no reference run") };
         let calls = self.0.folder.join("calls");
         let mut file = fs::File::options().create(true).append(true).open(calls).expect("it opens");
         file.write_all(b".").expect("it can be written");
@@ -73,7 +73,7 @@ impl Hosts for Mock {
         let mode = self.mode();
         if mode == "never ready" || mode == "flaky" && plan.seed == 1 {
             let impossible = Some("n1 never became ready".to_string());
-            return Ok(Response::Workload(Recorded { impossible, logs, ..Recorded::default() }));
+            return Ok(Response::Load(Recorded { impossible, logs, ..Recorded::default() }));
         }
         let operation = |call, at_ns, result| Operation {
             client: 0,
@@ -117,7 +117,7 @@ impl Hosts for Mock {
         let host = "n1".to_string();
         let why = "exited".to_string();
         let dies = mode == "dies" && !plan.faults.is_empty();
-        Ok(Response::Workload(Recorded {
+        Ok(Response::Load(Recorded {
             ended: Vec::from_iter(dies.then_some(HostEnd { at, host, exit: Exit::Error, why })),
             nodes: self.0.nodes().map(|(name, _)| name).collect(),
             clients: vec![Client { name: "c1".into(), node: None, is_affected: false }],

@@ -8,7 +8,7 @@ use aftermath_core::hash::TraceHash;
 use aftermath_core::hosts::{
     Capabilities, HostAt, HostPlace, Hosts, InjectedFault, Request, Response, RunError,
 };
-use aftermath_core::workload::{Client, Recorded, WorkloadPlan};
+use aftermath_core::workload::{Client, LoadPlan, Recorded};
 use aftermath_harness::shrink::{Limits, ShrinkError, Shrunk};
 use aftermath_judge::record::RunId;
 use aftermath_record::record::Status;
@@ -45,7 +45,7 @@ impl Hosts for Store {
     }
 
     fn execute(&self, request: &Request) -> Result<Response, RunError> {
-        let Request::Workload(plan) = request else { panic!("a workload has no reference run") };
+        let Request::Load(plan) = request else { panic!("a workload has no reference run") };
         let faults = inject(plan);
         let mut started = Vec::new();
         for (planned, fault) in plan.faults.iter().zip(&faults) {
@@ -54,10 +54,10 @@ impl Hosts for Store {
             started.extend(fault.at.map(|from| Started { kind, node, from, until: fault.until }));
         }
         let healed = started.iter().map(|fault| fault.until).max().unwrap_or(0);
-        let load_end_ns = plan.workload.length_ns.max(healed + plan.workload.after_ns);
+        let load_end_ns = plan.workload().length_ns.max(healed + plan.workload().after_ns);
         let length_ns = load_end_ns + plan.drain_ns;
 
-        let period = SECOND / u64::from(plan.workload.rate_per_s);
+        let period = SECOND / u64::from(plan.workload().rate_per_s);
         let writes = load_end_ns / period + 1;
         let add = |value: u64| operation(Call::new("add", value), value * period, ().into());
         let mut history: Vec<Operation> = (0..=writes).map(add).collect();
@@ -66,7 +66,7 @@ impl Hosts for Store {
         let kept: Vec<u64> = (0..=writes).filter(|value| Some(*value) != lost).collect();
         history.push(operation(Call::new("final", ()), length_ns + period, kept.into()));
 
-        Ok(Response::Workload(Recorded {
+        Ok(Response::Load(Recorded {
             nodes: self.0.nodes().map(|(name, _)| name).collect(),
             clients: vec![Client { name: "c1".into(), node: None, is_affected: false }],
             hash: Some(hash(format!("{plan:?}"))),
@@ -81,7 +81,7 @@ impl Hosts for Store {
 
 impl Store {
     /// When a write is lost, if one is.
-    fn loss(&self, plan: &WorkloadPlan, faults: &[Started], end_ns: u64) -> Option<u64> {
+    fn loss(&self, plan: &LoadPlan, faults: &[Started], end_ns: u64) -> Option<u64> {
         let of_kind = |kind: &'static str| faults.iter().filter(move |fault| fault.kind == kind);
         let power_loss = of_kind("power-loss").next();
         match self.0.vars["BUG"].as_str() {
@@ -123,7 +123,8 @@ impl Store {
                 (bug.ends_with("behind") || is_too_soon).then_some(power_loss.from)
             }
             "overlap" => {
-                let mut bursts = plan.workload.bursts.iter().filter(|burst| burst.operations > 100);
+                let mut bursts =
+                    plan.workload().bursts.iter().filter(|burst| burst.operations > 100);
                 bursts.next().filter(|_| self.0.client.count > 1).map(|burst| burst.at_ns)
             }
             bug => panic!("the store has no bug `{bug}`"),
@@ -131,7 +132,7 @@ impl Store {
     }
 }
 
-fn inject(plan: &WorkloadPlan) -> Vec<InjectedFault> {
+fn inject(plan: &LoadPlan) -> Vec<InjectedFault> {
     let mut faults: Vec<InjectedFault> = Vec::new();
     for fault in &plan.faults {
         let at = match &fault.at {

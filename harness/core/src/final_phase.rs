@@ -7,7 +7,7 @@
 //! behind an open transaction. Pending work counts as stuck only if neither its amount nor the reads
 //! changed for some time.
 
-use crate::workload::WorkloadPlan;
+use crate::workload::LoadPlan;
 use aftermath_check::{Call, DataType, Generator, Model, Operation, Outcome, Value, is_complete};
 use aftermath_units::sorting::sort;
 use aftermath_units::{MILLISECOND, Nanos};
@@ -72,9 +72,9 @@ enum Stage {
 
 impl FinalPhase {
     /// A phase that starts at `start_ns` and has the plan's `drain_ns`.
-    pub fn new(plan: &WorkloadPlan, start_ns: Nanos) -> FinalPhase {
+    pub fn new(plan: &LoadPlan, start_ns: Nanos) -> FinalPhase {
         FinalPhase {
-            model: plan.workload.model,
+            model: plan.workload().model,
             deadline_ns: start_ns.saturating_add(plan.drain_ns),
             stable_after_ns: plan.default_drain.then_some(plan.drain_ns / 3),
             settled_after_ns: plan.drain_ns / 6,
@@ -236,7 +236,7 @@ impl FinalPhase {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::workload::Workload;
+    use crate::workload::{Traffic, Workload};
     use aftermath_check::Rules;
 
     const SECOND: Nanos = 1000 * MILLISECOND;
@@ -259,14 +259,13 @@ mod tests {
             overlap_ppm: None,
             bursts: Vec::new(),
         };
-        let plan = WorkloadPlan {
+        let plan = LoadPlan {
             follows_steps: false,
             observes_points: false,
             charging: Default::default(),
-            application: None,
             variant: String::new(),
             seed: 0,
-            workload,
+            traffic: Traffic::Workload(workload),
             start_ns: 0,
             latency_ns: 0,
             faults: Vec::new(),

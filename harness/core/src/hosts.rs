@@ -10,7 +10,7 @@ pub use crate::injection::{
 use crate::source_lines::{SourceLine, WantedCall};
 use crate::start::{StartRecording, StartScope};
 use crate::stopped::StopOutcome;
-use crate::workload::{Recorded, WorkloadPlan};
+use crate::workload::{LoadPlan, Recorded};
 use aftermath_check::Checker;
 pub use aftermath_record::record::Computer;
 use aftermath_units::Nanos;
@@ -51,8 +51,8 @@ impl RunError {
 pub enum Request {
     /// A client sends inputs, and a sink reports outputs.
     Inputs(HostsPlan),
-    /// Clients perform a workload, and their history is recorded.
-    Workload(WorkloadPlan),
+    /// Clients perform a workload or drive an application, and their history is recorded.
+    Load(LoadPlan),
 }
 
 impl Request {
@@ -63,7 +63,7 @@ impl Request {
     pub fn inputs(&self) -> Result<&HostsPlan, RunError> {
         match self {
             Request::Inputs(plan) => Ok(plan),
-            Request::Workload(_) => {
+            Request::Load(_) => {
                 Err("this system has no clients that run a workload; remove [workload]".into())
             }
         }
@@ -84,7 +84,7 @@ pub struct LossControl {
 #[allow(clippy::large_enum_variant, reason = "a run has only one")]
 pub enum Response {
     Inputs(RunResult),
-    Workload(Recorded),
+    Load(Recorded),
 }
 
 /// A backend: a system that a scenario can name and run.
@@ -118,7 +118,7 @@ pub trait Hosts: Send + Sync {
     ///
     /// # Errors
     /// If the system cannot be set up, or the backend has no such test.
-    fn self_test(&self, _plan: &WorkloadPlan) -> Result<Vec<Control>, RunError> {
+    fn self_test(&self, _plan: &LoadPlan) -> Result<Vec<Control>, RunError> {
         Err(RunError::unsupported("only clusters have a self-test"))
     }
 
@@ -127,13 +127,13 @@ pub trait Hosts: Send + Sync {
     ///
     /// # Errors
     /// If the run fails before that instant, or the backend cannot stop one.
-    fn stop_at(&self, _plan: &WorkloadPlan, _at_ns: Nanos) -> Result<StopOutcome, RunError> {
+    fn stop_at(&self, _plan: &LoadPlan, _at_ns: Nanos) -> Result<StopOutcome, RunError> {
         Err(RunError::unsupported("only a deterministic cluster can be stopped"))
     }
 
     /// For each of these calls in the run of a plan, the user's lines that have made it, the innermost
     /// first. A call has none unless they are certain.
-    fn source_lines(&self, _plan: &WorkloadPlan, calls: &[WantedCall]) -> Vec<Vec<SourceLine>> {
+    fn source_lines(&self, _plan: &LoadPlan, calls: &[WantedCall]) -> Vec<Vec<SourceLine>> {
         vec![Vec::new(); calls.len()]
     }
 
@@ -141,7 +141,7 @@ pub trait Hosts: Send + Sync {
     /// not possible, which does not affect the run.
     fn record_with_start(
         &self,
-        plan: &WorkloadPlan,
+        plan: &LoadPlan,
         _scope: StartScope,
     ) -> (Result<Recorded, RunError>, Result<StartRecording, String>) {
         (self.record(plan), Err(NO_START.to_string()))
@@ -153,7 +153,7 @@ pub trait Hosts: Send + Sync {
     /// If the start differs, or the run fails in any other way. It must then be made whole.
     fn record_after_start(
         &self,
-        _plan: &WorkloadPlan,
+        _plan: &LoadPlan,
         _start: &StartRecording,
     ) -> Result<Recorded, String> {
         Err(NO_START.to_string())
@@ -178,7 +178,7 @@ pub trait Hosts: Send + Sync {
     ///
     /// # Errors
     /// As [`Hosts::execute`].
-    fn record_reference(&self, plan: &WorkloadPlan) -> Result<Arc<Recorded>, RunError> {
+    fn record_reference(&self, plan: &LoadPlan) -> Result<Arc<Recorded>, RunError> {
         self.record(plan).map(Arc::new)
     }
 
@@ -231,7 +231,7 @@ pub trait Hosts: Send + Sync {
     fn run(&self, plan: &HostsPlan) -> Result<RunResult, RunError> {
         match self.execute(&Request::Inputs(plan.clone()))? {
             Response::Inputs(seen) => Ok(seen),
-            Response::Workload(_) => Err(RunError::unsupported(WRONG_RESPONSE)),
+            Response::Load(_) => Err(RunError::unsupported(WRONG_RESPONSE)),
         }
     }
 
@@ -239,9 +239,9 @@ pub trait Hosts: Send + Sync {
     ///
     /// # Errors
     /// As [`Hosts::execute`].
-    fn record(&self, plan: &WorkloadPlan) -> Result<Recorded, RunError> {
-        match self.execute(&Request::Workload(plan.clone()))? {
-            Response::Workload(recorded) => Ok(recorded),
+    fn record(&self, plan: &LoadPlan) -> Result<Recorded, RunError> {
+        match self.execute(&Request::Load(plan.clone()))? {
+            Response::Load(recorded) => Ok(recorded),
             Response::Inputs(_) => Err(RunError::unsupported(WRONG_RESPONSE)),
         }
     }

@@ -1,5 +1,5 @@
-//! Runs that are judged by their history. Several clients issue the operations of a workload while
-//! faults are injected, and a final read follows healing. There is no reference run.
+//! Runs in which clients keep a system under load while faults are injected, and record a history.
+//! They issue the operations of a workload, or send the inputs of an application.
 
 use crate::application::{ApplicationPlan, Observation};
 use crate::computing::{CHARGES_FILE, Charge, Charging, EarlierCharges, Usage};
@@ -70,11 +70,11 @@ impl Burst {
 
 /// Everything that the scenario and the seed decide about a run.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub struct WorkloadPlan {
+pub struct LoadPlan {
     /// One of the variants that the system was registered with; empty if it has none.
     pub variant: String,
     pub seed: u64,
-    pub workload: Workload,
+    pub traffic: Traffic,
     /// When the load starts. It is 0 for a cluster, whose time starts when it is ready.
     pub start_ns: Nanos,
     /// The one-way latency of a simulated network.
@@ -94,14 +94,73 @@ pub struct WorkloadPlan {
     pub observes_points: bool,
     /// Where its charges come from, if its cluster charges computing.
     pub charging: Charging,
-    /// What a run of an application sends and waits for; `None` if clients perform the workload.
-    pub application: Option<ApplicationPlan>,
 }
 
-impl WorkloadPlan {
+/// What the clients of a run do.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[allow(clippy::large_enum_variant, reason = "a run has only one")]
+pub enum Traffic {
+    /// They issue the operations of a workload.
+    Workload(Workload),
+    /// They send the inputs of an application, and read its outputs.
+    Application(ApplicationPlan),
+}
+
+/// For how long faults can come in a run of a workload or of an application.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+pub struct LoadTimes {
+    /// The load lasts at least this long, ns.
+    pub length_ns: Nanos,
+    /// It continues this long after the last fault has healed, ns.
+    pub after_ns: Nanos,
+}
+
+impl LoadPlan {
+    /// # Panics
+    /// If it is the plan of an application.
+    pub fn workload(&self) -> &Workload {
+        match &self.traffic {
+            Traffic::Workload(workload) => workload,
+            Traffic::Application(_) => panic!("an application has no workload"),
+        }
+    }
+
+    pub fn application(&self) -> Option<&ApplicationPlan> {
+        match &self.traffic {
+            Traffic::Workload(_) => None,
+            Traffic::Application(application) => Some(application),
+        }
+    }
+
+    /// # Panics
+    /// If it is the plan of a workload.
+    pub fn application_mut(&mut self) -> &mut ApplicationPlan {
+        match &mut self.traffic {
+            Traffic::Workload(_) => panic!("a workload is no application"),
+            Traffic::Application(application) => application,
+        }
+    }
+
+    pub fn times(&self) -> LoadTimes {
+        match self.traffic {
+            Traffic::Workload(Workload { length_ns, after_ns, .. }) => {
+                LoadTimes { length_ns, after_ns }
+            }
+            Traffic::Application(ApplicationPlan { times, .. }) => times,
+        }
+    }
+
+    /// Lets the load last at least this long.
+    pub fn set_length(&mut self, length_ns: Nanos) {
+        match &mut self.traffic {
+            Traffic::Workload(workload) => workload.length_ns = length_ns,
+            Traffic::Application(application) => application.times.length_ns = length_ns,
+        }
+    }
+
     /// Whether a sweep plans its faults from this run.
     pub fn is_survey(&self) -> bool {
-        let is_reference = self.application.as_ref().is_some_and(|plan| plan.is_reference);
+        let is_reference = self.application().is_some_and(|plan| plan.is_reference);
         self.follows_steps && !self.has_fault_at_step() && !is_reference
     }
 

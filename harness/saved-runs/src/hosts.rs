@@ -8,7 +8,7 @@ use aftermath_core::image::UsedImage;
 use aftermath_core::source_lines::{SourceLine, WantedCall};
 use aftermath_core::start::{StartRecording, StartScope};
 use aftermath_core::stopped::StopOutcome;
-use aftermath_core::workload::{Recorded, WorkloadPlan};
+use aftermath_core::workload::{LoadPlan, Recorded};
 use std::sync::Arc;
 
 /// One cluster or application, with the backend that really runs it.
@@ -28,15 +28,15 @@ impl SavedHosts {
 
 impl Hosts for SavedHosts {
     fn execute(&self, request: &Request) -> Result<Response, RunError> {
-        let Request::Workload(plan) = request else { return self.real.execute(request) };
+        let Request::Load(plan) = request else { return self.real.execute(request) };
         let question = Question::new("run", &self.spec, plan);
-        self.answers.run(&question, || self.real.record(plan)).map(Response::Workload)
+        self.answers.run(&question, || self.real.record(plan)).map(Response::Load)
     }
 
     /// A saved run has no recording, so all later runs are then asked for as whole ones.
     fn record_with_start(
         &self,
-        plan: &WorkloadPlan,
+        plan: &LoadPlan,
         scope: StartScope,
     ) -> (Result<Recorded, RunError>, Result<StartRecording, String>) {
         let mut recording = Err("the runs are saved ones".to_string());
@@ -50,7 +50,7 @@ impl Hosts for SavedHosts {
 
     fn record_after_start(
         &self,
-        plan: &WorkloadPlan,
+        plan: &LoadPlan,
         start: &StartRecording,
     ) -> Result<Recorded, String> {
         let run = self.real.record_after_start(plan, start)?;
@@ -58,7 +58,7 @@ impl Hosts for SavedHosts {
         saved.map_err(|why| why.to_string())
     }
 
-    fn record_reference(&self, plan: &WorkloadPlan) -> Result<Arc<Recorded>, RunError> {
+    fn record_reference(&self, plan: &LoadPlan) -> Result<Arc<Recorded>, RunError> {
         let question = Question::new("reference", &self.spec, plan);
         self.answers.reference(&question, || self.real.record_reference(plan))
     }
@@ -69,16 +69,16 @@ impl Hosts for SavedHosts {
         self.answers.check(&question, || self.real.check(request))
     }
 
-    fn self_test(&self, plan: &WorkloadPlan) -> Result<Vec<Control>, RunError> {
+    fn self_test(&self, plan: &LoadPlan) -> Result<Vec<Control>, RunError> {
         self.real.self_test(plan)
     }
 
-    fn stop_at(&self, plan: &WorkloadPlan, at_ns: u64) -> Result<StopOutcome, RunError> {
+    fn stop_at(&self, plan: &LoadPlan, at_ns: u64) -> Result<StopOutcome, RunError> {
         self.real.stop_at(plan, at_ns)
     }
 
     /// The lines are saved as the only log of an empty run.
-    fn source_lines(&self, plan: &WorkloadPlan, calls: &[WantedCall]) -> Vec<Vec<SourceLine>> {
+    fn source_lines(&self, plan: &LoadPlan, calls: &[WantedCall]) -> Vec<Vec<SourceLine>> {
         let answer = self.answers.run(&Question::new("lines", &self.spec, &(plan, calls)), || {
             let json = serde_json::to_vec(&self.real.source_lines(plan, calls));
             let logs = vec![(String::new(), json.expect("lines are plain data"))];

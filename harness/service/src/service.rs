@@ -68,15 +68,13 @@ impl Service {
         };
         let run_of = match &request {
             Request::Inputs(plan) => (plan.variant.clone(), plan.seed),
-            Request::Workload(plan) => (plan.variant.clone(), plan.seed),
+            Request::Load(plan) => (plan.variant.clone(), plan.seed),
         };
         match (wanted, request) {
             (Wanted::Result, Request::Inputs(plan)) => perform(describe, run_of, plan, run::run),
-            (Wanted::Result, Request::Workload(plan)) => {
-                perform(describe, run_of, plan, run::record)
-            }
+            (Wanted::Result, Request::Load(plan)) => perform(describe, run_of, plan, run::record),
             (Wanted::Survey, Request::Inputs(plan)) => perform(describe, run_of, plan, run::survey),
-            (Wanted::Survey, Request::Workload(plan)) => {
+            (Wanted::Survey, Request::Load(plan)) => {
                 perform(describe, run_of, plan, run::survey_workload)
             }
             (Wanted::Control(control), request) => {
@@ -137,7 +135,7 @@ impl Hosts for Service {
     fn execute(&self, request: &Request) -> Result<Response, RunError> {
         match request {
             Request::Inputs(_) => self.way.run(Wanted::Result, request).map(Response::Inputs),
-            Request::Workload(_) => self.way.run(Wanted::Result, request).map(Response::Workload),
+            Request::Load(_) => self.way.run(Wanted::Result, request).map(Response::Load),
         }
     }
 

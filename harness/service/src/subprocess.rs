@@ -119,7 +119,7 @@ fn without_faults(request: &Request) -> Option<Request> {
     let mut request = request.clone();
     let faults = match &mut request {
         Request::Inputs(plan) => std::mem::take(&mut plan.faults),
-        Request::Workload(plan) => std::mem::take(&mut plan.faults),
+        Request::Load(plan) => std::mem::take(&mut plan.faults),
     };
     (!faults.is_empty()).then_some(request)
 }
@@ -228,7 +228,7 @@ impl Way {
         if std::env::var_os(ONE_SEED).is_some() && !matches!(wanted, Wanted::Control(_)) {
             let (seed, faults) = match request {
                 Request::Inputs(plan) => (plan.seed, &plan.faults),
-                Request::Workload(plan) => (plan.seed, &plan.faults),
+                Request::Load(plan) => (plan.seed, &plan.faults),
             };
             let faults = if faults.is_empty() { "without" } else { "with" };
             println!("--- {}, seed {seed}, {faults} faults:", self.service);

@@ -30,7 +30,7 @@ impl Hosts for Checked {
     fn execute(&self, request: &Request) -> Result<Response, RunError> {
         match request {
             Request::Inputs(_) => Err(NO_WORKLOAD.into()),
-            Request::Workload(_) => self.hosts.execute(request),
+            Request::Load(_) => self.hosts.execute(request),
         }
     }
 

@@ -12,7 +12,7 @@ use aftermath_core::application::cells::{
 };
 use aftermath_core::application::{Application, Goal, Output, OutputLog, Row, View, counted};
 use aftermath_core::servers::Holdings;
-use aftermath_core::workload::{Recorded, WorkloadPlan};
+use aftermath_core::workload::{LoadPlan, Recorded};
 use aftermath_systems::protocol::{MILLISECOND, Nanos};
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -77,10 +77,9 @@ impl ExpectedOutputs {
     }
 
     /// Tells a run which rows to wait for, and lets its load cover all work on the inputs.
-    pub fn inform(&self, plan: &mut WorkloadPlan) {
-        let length_ns = &mut plan.workload.length_ns;
-        *length_ns = (self.last_row_ns() + AFTER_LAST_ROW_NS).max(*length_ns);
-        let own = plan.application.as_mut().expect("it is the plan of an application");
+    pub fn inform(&self, plan: &mut LoadPlan) {
+        let own = plan.application_mut();
+        own.times.length_ns = (self.last_row_ns() + AFTER_LAST_ROW_NS).max(own.times.length_ns);
         let sent = self.plain.application.sent.iter().enumerate();
         own.rejected =
             sent.filter(|(_, sent)| sent.is_rejected).map(|(message, _)| message).collect();

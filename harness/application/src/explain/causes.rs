@@ -15,7 +15,7 @@ use aftermath_core::cluster::ClusterSpec;
 use aftermath_core::faults::Effect;
 use aftermath_core::hosts::HostPlace;
 use aftermath_core::servers::Protocol;
-use aftermath_core::workload::{Recorded, WorkloadPlan};
+use aftermath_core::workload::{LoadPlan, Recorded};
 use aftermath_record::words::list;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -235,7 +235,7 @@ fn remedy(output: &Output, compared: &OutputDiff) -> Option<String> {
 /// is the remedy.
 pub fn forgetful_server(
     spec: &ClusterSpec,
-    plan: &WorkloadPlan,
+    plan: &LoadPlan,
     run: &Recorded,
 ) -> Option<[String; 2]> {
     let mut faults = plan.faults.iter().zip(&run.faults).filter(|(_, it)| it.at.is_some());

@@ -7,15 +7,12 @@
 pub(crate) mod references;
 
 use aftermath_core::application::{Application, ApplicationPlan, PlannedSend};
-use aftermath_core::check::{Consumers, Isolation, Model, Rules};
-use aftermath_core::claims::Claims;
 use aftermath_core::cluster::ClusterSpec;
 use aftermath_core::computing::Charging;
 use aftermath_core::seed::Seed;
-use aftermath_core::workload::{LongOutage, Workload, WorkloadPlan};
-use aftermath_judge::plan::workload_run;
-use aftermath_scenario::config::{Kind, LoadTimes, ServiceConfig};
-use aftermath_scenario::workload_sections;
+use aftermath_core::workload::{LoadPlan, LoadTimes, LongOutage, Traffic};
+use aftermath_judge::plan::load_run;
+use aftermath_scenario::config::{Kind, ServiceConfig};
 use aftermath_systems::protocol::{MILLISECOND, Nanos, SECOND};
 
 /// By default, a run whose outputs are complete waits this long for a late duplicate, ns.
@@ -71,41 +68,15 @@ pub enum ReferenceVariation {
 
 /// The plan of a run, without what only its reference runs know. Returns `None` if the
 /// configuration is no application.
-pub fn application_run(config: &ServiceConfig, seed: Seed, stratum: u32) -> Option<WorkloadPlan> {
+pub fn application_run(config: &ServiceConfig, seed: Seed, stratum: u32) -> Option<LoadPlan> {
     let Kind::Application { spec, load, .. } = &config.kind else { return None };
-    let mut plan = workload_run(config, &as_workload(*load, config.claims), seed, stratum);
+    let own = ApplicationPlan { times: *load, ..ApplicationPlan::default() };
+    let mut plan = load_run(config, Traffic::Application(own), seed, stratum);
     add_inputs(&mut plan, spec, spec.application.as_ref()?);
     Some(plan)
 }
 
-/// A backend gets the times of the load as those of a workload, because released programs match on
-/// [`Request`](aftermath_core::hosts::Request), which therefore has no further variant.
-fn as_workload(LoadTimes { length_ns, after_ns }: LoadTimes, claims: Claims) -> Workload {
-    let defaults = workload_sections::Workload::default();
-    Workload {
-        model: Model::Log,
-        rules: Rules {
-            may_lose: claims == Claims::AtMostOnce,
-            may_duplicate: claims == Claims::AtLeastOnce,
-            may_reorder: true,
-        },
-        isolation: Isolation::default(),
-        rate_per_s: defaults.rate_per_s,
-        reads: false,
-        keys: 1,
-        single_leader: false,
-        idempotent: false,
-        consumers: Consumers::default(),
-        length_ns,
-        after_ns,
-        steady_ppm: defaults.steady.0,
-        commit_interval_ns: 0,
-        overlap_ppm: None,
-        bursts: Vec::new(),
-    }
-}
-
-fn add_inputs(plan: &mut WorkloadPlan, spec: &ClusterSpec, application: &Application) {
+fn add_inputs(plan: &mut LoadPlan, spec: &ClusterSpec, application: &Application) {
     let mut quiet_ns = plan.drain_ns;
     if plan.default_drain {
         quiet_ns = if spec.deterministic { QUIET_NS } else { REAL_QUIET_NS };
@@ -116,36 +87,39 @@ fn add_inputs(plan: &mut WorkloadPlan, spec: &ClusterSpec, application: &Applica
         sends.push(PlannedSend { message, due_ns: planned.due_ns, copies: 1 });
     }
     let probe = if sends.len() > 1 { sends.pop() } else { None };
-    plan.application = Some(ApplicationPlan {
-        sends,
-        probe,
-        goals: vec![None; application.outputs.len()],
-        quiet_ns,
-        has_fault_from_start: plan.faults.iter().any(|it| it.settings.effect().starts_with_run()),
-        ..ApplicationPlan::default()
-    });
+    let has_fault_from_start = plan.faults.iter().any(|it| it.settings.effect().starts_with_run());
+    let own = plan.application_mut();
+    own.probe = probe;
+    own.sends = sends;
+    own.goals = vec![None; application.outputs.len()];
+    own.quiet_ns = quiet_ns;
+    own.has_fault_from_start = has_fault_from_start;
 }
 
 /// The plan of a reference run, from the [plan](application_run) of any run of its case.
 pub fn reference(
-    run: &WorkloadPlan,
+    run: &LoadPlan,
     spec: &ClusterSpec,
     application: &Application,
     variation: &ReferenceVariation,
-) -> WorkloadPlan {
-    let mut plan =
-        WorkloadPlan { seed: 0, faults: Vec::new(), follows_steps: false, ..run.clone() };
+) -> LoadPlan {
+    let mut plan = LoadPlan { faults: Vec::new(), ..run.clone() };
+    plan.seed = u64::from(*variation == ReferenceVariation::Shifted);
+    // The points give the cost of an input, and show which programs it reaches in which protocols.
+    plan.follows_steps = spec.deterministic
+        && matches!(
+            variation,
+            ReferenceVariation::Plain | ReferenceVariation::Discovery | ReferenceVariation::Idle(_)
+        );
     plan.observes_points = false;
     plan.charging = Charging::Free;
-    // These two decide only how long faults can come. A sweep changes them from run to run.
-    plan.workload.length_ns = 0;
-    plan.workload.after_ns = 0;
-    let own = plan.application.as_mut().expect("the plan is complete");
+    let own = plan.application_mut();
+    // These decide only how long faults can come. A sweep changes them from run to run.
+    own.times = LoadTimes::default();
     own.is_reference = true;
     match variation {
         ReferenceVariation::Plain => {
-            // Its points give the cost of an input, and its times say when rows are due.
-            plan.follows_steps = spec.deterministic;
+            // Its times say when rows are due.
             own.is_timed = true;
         }
         ReferenceVariation::Spaced(gap_ns) => {
@@ -155,8 +129,6 @@ pub fn reference(
             }
         }
         ReferenceVariation::Discovery | ReferenceVariation::Idle(_) => {
-            // Its points show which programs the inputs reach, and in which protocols.
-            plan.follows_steps = spec.deterministic;
             own.is_discovery = true;
             if let ReferenceVariation::Idle(length_ns) = variation {
                 own.min_length_ns = *length_ns;
@@ -164,7 +136,6 @@ pub fn reference(
             }
         }
         ReferenceVariation::Shifted => {
-            plan.seed = 1;
             own.skips_sequences = true;
             delay(&mut own.sends, if spec.deterministic { PAUSE_NS } else { SHIFT_NS });
         }

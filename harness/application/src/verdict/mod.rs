@@ -141,7 +141,7 @@ fn record_as_it_is(judged: &ApplicationRun, id: RunId) -> Record {
             let (mut outputs, mut doubts) = judge_outputs(&comparison, &faults, &mut section);
             doubts.retain(|doubt| evidence.reference_problem.as_ref() != Some(doubt));
             evidence.undecided.extend(doubts);
-            let discovered = run.plan.application.as_ref().map(|plan| &plan.discovered);
+            let discovered = run.plan.application().map(|plan| &plan.discovered);
             let discovered = discovered.filter(|found| !found.outputs.is_empty());
             evidence.undecided.extend(discovered.iter().flat_map(|it| it.unreadable.clone()));
             if evidence.reference_problem.is_none() {

@@ -8,7 +8,7 @@ use aftermath_core::application::{Change, Observation, OutputLog, Row, Sent};
 use aftermath_core::check::{Call, Operation, Outcome, Value};
 use aftermath_core::hosts::{Capabilities, Hosts, InjectedFault, Request, Response, RunError};
 use aftermath_core::seed::Seed;
-use aftermath_core::workload::{Recorded, WorkloadPlan};
+use aftermath_core::workload::{LoadPlan, Recorded};
 use aftermath_judge::history::HistoryRun;
 use aftermath_judge::record::RunId;
 use aftermath_record::application::Output;
@@ -138,8 +138,8 @@ impl Model {
         record(&judged, RunId { seed: 5, stratum: None })
     }
 
-    fn without_faults(&self, plan: &WorkloadPlan) -> Recorded {
-        let own = plan.application.as_ref().unwrap();
+    fn without_faults(&self, plan: &LoadPlan) -> Recorded {
+        let own = plan.application().unwrap();
         let probe_ms = own.sends.last().unwrap().due_ns / MS + 15_000;
         let mut applied = Vec::new();
         for (place, send) in own.sends.iter().chain(&own.probe).chain(&own.late).enumerate() {
@@ -150,8 +150,8 @@ impl Model {
         self.run(plan, &applied, probe_ms)
     }
 
-    fn run(&self, plan: &WorkloadPlan, applied: &[Applied], probe_ms: u64) -> Recorded {
-        let own = plan.application.as_ref().unwrap();
+    fn run(&self, plan: &LoadPlan, applied: &[Applied], probe_ms: u64) -> Recorded {
+        let own = plan.application().unwrap();
         let length_ms = (probe_ms + 130_000).max(own.min_length_ns / MS);
         let first_serial = if own.skips_sequences { 1_001 } else { 1 };
         let world = World { applied, seed: plan.seed, first_serial, length_ms };

@@ -2,7 +2,7 @@
 //! time. Each line has the form of those in `cluster.log`.
 
 use aftermath_core::cluster::MERGED_LOG;
-use aftermath_core::workload::{Recorded, WorkloadPlan};
+use aftermath_core::workload::{LoadPlan, Recorded};
 
 /// What stands in the column of the host for a line about a fault.
 const FAULT: &str = "FAULT";
@@ -31,7 +31,7 @@ impl Line {
     }
 }
 
-pub fn timeline(plan: &WorkloadPlan, run: &Recorded) -> String {
+pub fn timeline(plan: &LoadPlan, run: &Recorded) -> String {
     let mut lines = Vec::new();
     for (number, fault) in run.faults.iter().enumerate() {
         let Some(at) = fault.at else { continue };
@@ -62,7 +62,7 @@ pub fn timeline(plan: &WorkloadPlan, run: &Recorded) -> String {
 }
 
 /// "fault 2, power-loss of n1,". The number is that of the folder with its disks.
-fn fault_name(plan: &WorkloadPlan, run: &Recorded, number: usize) -> String {
+fn fault_name(plan: &LoadPlan, run: &Recorded, number: usize) -> String {
     let kind = plan.faults[number].settings.entry().name;
     format!("fault {}, {kind} of {},", number + 1, run.faults[number].place)
 }

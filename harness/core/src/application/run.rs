@@ -5,6 +5,7 @@ use super::cells::is_beside;
 use super::rows::{View, counted};
 use super::{Output, Store};
 use crate::servers::{Holdings, Server};
+use crate::workload::LoadTimes;
 use aftermath_units::Nanos;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
@@ -12,6 +13,7 @@ use std::collections::{BTreeMap, BTreeSet};
 /// What a run of an application does, beside its faults.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct ApplicationPlan {
+    pub times: LoadTimes,
     /// The messages of the load, in their order. Each waits for the outcome of the one before it.
     pub sends: Vec<PlannedSend>,
     /// The message that is sent when all faults have healed, to show that the application works again.

@@ -42,7 +42,7 @@ pub struct Checked {
 
 impl Checked {
     pub fn new(load: &Load, custom: Option<&Checker>) -> Checked {
-        let workload = &load.plan.workload;
+        let workload = load.plan.workload();
         let recorded = load.recorded;
         let mut kinds = if custom.is_some() { vec![kind::CUSTOM] } else { detectable(workload) };
         kinds.retain(|name| {
@@ -69,7 +69,7 @@ impl Checked {
     }
 
     fn check_operations(&mut self, load: &Load, custom: Option<&Checker>, mut kinds: Vec<&str>) {
-        let workload = &load.plan.workload;
+        let workload = load.plan.workload();
         let recorded = load.recorded;
         let model = workload.model;
         let history = &recorded.history[..];

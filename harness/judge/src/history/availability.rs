@@ -23,7 +23,7 @@ struct Downtime<'a> {
 
 /// `faults` are in the order of their start. `is_exact`: the clock is simulated.
 pub fn availability(load: &Load, faults: &[Fault], is_exact: bool) -> Availability {
-    let commit_interval = load.plan.workload.commit_interval_ns;
+    let commit_interval = load.plan.workload().commit_interval_ns;
     let gaps = &Gaps::new(load, commit_interval);
     let latency =
         percentile(&load.steady_latencies(), 90).unwrap_or(0).saturating_sub(commit_interval);

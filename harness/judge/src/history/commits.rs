@@ -23,7 +23,7 @@ use std::collections::BTreeMap;
 /// normal wait.
 pub fn overdue(load: &Load, mut outages: Vec<Outage>, normal_ns: Nanos) -> Vec<Outage> {
     for outage in &mut outages {
-        outage.from = outage.from.saturating_add(load.plan.workload.commit_interval_ns);
+        outage.from = outage.from.saturating_add(load.plan.workload().commit_interval_ns);
     }
     outages.retain(|outage| outage.until.saturating_sub(outage.from) > normal_ns);
     outages
@@ -32,11 +32,11 @@ pub fn overdue(load: &Load, mut outages: Vec<Outage>, normal_ns: Nanos) -> Vec<O
 /// A note if the writes contradict `workload.commit_interval`, as they do after a change of the
 /// system's own configuration alone.
 pub fn wrong_interval(load: &Load, faults: &[Fault]) -> Option<String> {
-    let interval = load.plan.workload.commit_interval_ns;
+    let interval = load.plan.workload().commit_interval_ns;
     if interval == 0 {
         return None;
     }
-    let model = load.plan.workload.model;
+    let model = load.plan.workload().model;
     let mut waits_by_client: BTreeMap<u64, Vec<Nanos>> = BTreeMap::new();
     for write in load.operations().filter(|operation| model.is_acknowledged_write(operation)) {
         let waits = waits_by_client.entry(write.client).or_default();

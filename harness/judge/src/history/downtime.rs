@@ -30,7 +30,7 @@ impl Gaps {
     /// [commit](super::commits) is due.
     pub fn new(load: &Load, commit_interval_ns: Nanos) -> Gaps {
         let clients = &load.recorded.clients;
-        let model = load.plan.workload.model;
+        let model = load.plan.workload().model;
         let are_all_affected = clients.iter().all(|client| client.is_affected);
         let counts = |client: u64| {
             are_all_affected || clients.get(client as usize).is_none_or(|state| !state.is_affected)

@@ -45,7 +45,7 @@ pub fn collect(
 
 /// Every attempt to write.
 fn writes<'a>(load: &Load<'a>) -> impl Iterator<Item = &'a Operation> + use<'a> {
-    let model = load.plan.workload.model;
+    let model = load.plan.workload().model;
     load.recorded.history.iter().filter(move |operation| model.writes(&operation.call))
 }
 
@@ -71,7 +71,7 @@ fn after_healing(load: &Load, backend: Capabilities) -> AfterHealing {
         write.invoked_ns >= healed && write.completed_ns >= recorded.load_end_ns
     };
     let last = writes(load).filter(is_late).last();
-    let is_served = last.is_some_and(|write| plan.workload.model.is_acknowledged_write(write));
+    let is_served = last.is_some_and(|write| plan.workload().model.is_acknowledged_write(write));
     // A cluster that is down for good says more than one of its nodes does.
     if let Some(Absence::Permanent(nodes)) = &recorded.absence
         && recorded.long_outage != Some(LongOutage::Permanent)

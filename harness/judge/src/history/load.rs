@@ -1,7 +1,7 @@
 //! The operations of a run in time: throughput, latency and traffic.
 
 use aftermath_core::check::{DataType, Operation};
-use aftermath_core::workload::{Recorded, WorkloadPlan};
+use aftermath_core::workload::{LoadPlan, Recorded, Traffic};
 use aftermath_record::history::Interval;
 use aftermath_systems::protocol::{MILLISECOND, Nanos, SECOND};
 use std::collections::BTreeMap;
@@ -9,6 +9,8 @@ use std::ops::Range;
 
 /// The most intervals that a record keeps.
 const INTERVALS_MAX: u64 = 150;
+/// The shortest interval where the inputs have no fixed rate.
+const APPLICATION_INTERVAL_MIN: Nanos = 200 * MILLISECOND;
 /// Fewer successful operations before the first fault give no level of throughput.
 const STEADY_OPERATIONS_MIN: usize = 5;
 /// A drop of throughput is measured over so many periods of a client, or this long.
@@ -17,7 +19,7 @@ const DROP_WINDOW_MIN: Nanos = 100 * MILLISECOND;
 
 /// A run with its plan.
 pub struct Load<'a> {
-    pub plan: &'a WorkloadPlan,
+    pub plan: &'a LoadPlan,
     pub recorded: &'a Recorded,
     /// From the first acknowledged write to the first fault, or to the end of the load.
     pub steady: Range<Nanos>,
@@ -26,7 +28,7 @@ pub struct Load<'a> {
 }
 
 impl<'a> Load<'a> {
-    pub fn new(plan: &'a WorkloadPlan, recorded: &'a Recorded) -> Load<'a> {
+    pub fn new(plan: &'a LoadPlan, recorded: &'a Recorded) -> Load<'a> {
         let injected = recorded.faults.iter().filter(|fault| fault.at.is_some());
         let starts = injected.clone().filter_map(|fault| fault.at);
         let end = starts.fold(recorded.load_end_ns, Nanos::min);
@@ -52,6 +54,9 @@ impl<'a> Load<'a> {
     pub fn paced_operations(&self) -> impl Iterator<Item = &'a Operation> {
         let mut last_rounds = BTreeMap::new();
         self.operations().filter(move |operation| {
+            if self.plan.application().is_some() {
+                return true;
+            }
             let round = operation.invoked_ns / self.period_ns();
             let is_first = last_rounds.insert(operation.client, round) != Some(round);
             is_first || !self.is_in_burst(operation.invoked_ns)
@@ -60,20 +65,24 @@ impl<'a> Load<'a> {
 
     /// Whether a time is in a burst, or in the period after it, in which clients return to their turns.
     pub fn is_in_burst(&self, at_ns: Nanos) -> bool {
-        self.plan.workload.bursts.iter().any(|burst| {
+        let Traffic::Workload(workload) = &self.plan.traffic else { return false };
+        workload.bursts.iter().any(|burst| {
             (burst.at_ns..burst.end_ns().saturating_add(self.period_ns())).contains(&at_ns)
         })
     }
 
     /// The declaration of the workload's data type.
     pub fn data_type(&self) -> &'static DataType {
-        DataType::of(self.plan.workload.model)
+        DataType::of(self.plan.workload().model)
     }
 
     /// The acknowledged writes of the whole run.
     pub fn acknowledged_writes(&self) -> impl Iterator<Item = &'a Operation> + use<'a> {
-        let model = self.plan.workload.model;
-        self.recorded.history.iter().filter(move |operation| model.is_acknowledged_write(operation))
+        let traffic = &self.plan.traffic;
+        self.recorded.history.iter().filter(move |operation| match traffic {
+            Traffic::Workload(workload) => workload.model.is_acknowledged_write(operation),
+            Traffic::Application(_) => operation.is_ok(),
+        })
     }
 
     /// A client as a part of the service, such as "client c2".
@@ -86,7 +95,7 @@ impl<'a> Load<'a> {
 
     /// The least time between two operations of a client.
     pub fn period_ns(&self) -> Nanos {
-        SECOND / u64::from(self.plan.workload.rate_per_s.max(1))
+        SECOND / u64::from(self.plan.workload().rate_per_s.max(1))
     }
 
     fn steady_successes(&self) -> impl Iterator<Item = &'a Operation> {
@@ -139,7 +148,7 @@ impl<'a> Load<'a> {
     pub fn bytes_per_write(&self) -> Option<u64> {
         let ((from, before), later) = self.recorded.peer_bytes.split_first()?;
         let (until, after) = later.iter().min_by_key(|(at, _)| at.abs_diff(self.steady.end))?;
-        let model = self.plan.workload.model;
+        let model = self.plan.workload().model;
         let writes = self.operations().filter(|operation| model.is_acknowledged_write(operation));
         let writes = writes.filter(|write| (from..until).contains(&&write.completed_ns)).count();
         after.saturating_sub(*before).checked_div(writes as u64)
@@ -149,7 +158,11 @@ impl<'a> Load<'a> {
     /// An incomplete last interval is left out, because it would look like a dip.
     pub fn intervals(&self) -> (Nanos, Vec<Interval>) {
         let end = self.recorded.load_end_ns;
-        let length = round_up(end.div_ceil(INTERVALS_MAX).max(4 * self.period_ns()));
+        let shortest = match self.plan.traffic {
+            Traffic::Workload(_) => 4 * self.period_ns(),
+            Traffic::Application(_) => APPLICATION_INTERVAL_MIN,
+        };
+        let length = round_up(end.div_ceil(INTERVALS_MAX).max(shortest));
         let mut latencies = vec![Vec::new(); (end / length) as usize];
         let mut intervals = vec![Interval::default(); latencies.len()];
         for operation in self.operations() {

@@ -5,7 +5,7 @@ use crate::steps::Roles;
 use aftermath_core::cluster::ClusterSpec;
 use aftermath_core::hosts::{HostAt, LeftOut};
 use aftermath_core::points::{LOG_PREFIX, Point};
-use aftermath_core::workload::{Recorded, WorkloadPlan};
+use aftermath_core::workload::{LoadPlan, Recorded};
 use aftermath_record::history::{LeftOutFault, WhyLeftOut};
 use aftermath_record::words::{plural, seconds};
 use aftermath_systems::protocol::Nanos;
@@ -14,7 +14,7 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 
 /// The optional faults that did not start.
-pub fn left_out(plan: &WorkloadPlan, recorded: &Recorded) -> Vec<LeftOutFault> {
+pub fn left_out(plan: &LoadPlan, recorded: &Recorded) -> Vec<LeftOutFault> {
     let mut faults = Vec::new();
     for (fault, injected) in plan.faults.iter().zip(&recorded.faults) {
         if !fault.is_optional || injected.at.is_some() {
@@ -51,11 +51,7 @@ pub fn notes(left_out: &[LeftOutFault]) -> Vec<String> {
 }
 
 /// Says, for each fault at a step that the run is missing, what the nodes did instead.
-pub fn hints(
-    plan: &WorkloadPlan,
-    recorded: &Recorded,
-    cluster: Option<&ClusterSpec>,
-) -> Vec<String> {
+pub fn hints(plan: &LoadPlan, recorded: &Recorded, cluster: Option<&ClusterSpec>) -> Vec<String> {
     let Some(spec) = cluster else { return Vec::new() };
     let has_any_started = recorded.faults.iter().any(|fault| fault.at.is_some());
     let mut steps = None;

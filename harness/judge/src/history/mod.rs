@@ -46,7 +46,7 @@ use aftermath_core::check::{Checker, Operation, Rules};
 use aftermath_core::hash::TraceHash;
 use aftermath_core::hosts::{Capabilities, RunError};
 use aftermath_core::sorting::sort_by_key;
-use aftermath_core::workload::{Recorded, WorkloadPlan};
+use aftermath_core::workload::{LoadPlan, Recorded};
 use aftermath_record::history::{Event, History, Tenure, kind};
 use aftermath_record::record::{
     Claimed, Counts, DETERMINISTIC, Fault, Guarantee, REAL, Record, SERVICE, Unreached, ValueClass,
@@ -69,7 +69,7 @@ pub use untimed::untimed_work_ns;
 pub struct HistoryRun<'a> {
     pub scenario: &'a Scenario,
     pub case: &'a ServiceCase,
-    pub plan: &'a WorkloadPlan,
+    pub plan: &'a LoadPlan,
     /// What the backend observed, or why the run has no result.
     pub result: &'a Result<Recorded, RunError>,
     /// The folder with the history and the logs, relative to the report; `None` if none is kept.
@@ -98,7 +98,7 @@ fn judge(run: &HistoryRun, id: RunId, backend: Capabilities, custom: Option<Chec
     let unreached = unreached(&plan.faults, &recorded.faults);
     let witnesses = checked.witnesses();
     let history = History {
-        workload: plan.workload.model.name().to_string(),
+        workload: plan.workload().model.name().to_string(),
         checked: checked.guarantees,
         anomalies: checked.anomalies,
         counted: checked.counted,
@@ -128,7 +128,7 @@ fn judge(run: &HistoryRun, id: RunId, backend: Capabilities, custom: Option<Chec
         [kind::STALE, kind::SKIPPED, kind::UNEXPECTED, kind::NOT_LINEARIZABLE, kind::CUSTOM];
     let has_wrong_results = wrong_results.into_iter().any(|kind| count(kind) > 0)
         || history.violations().any(|anomaly| kind::is_of_transactions(&anomaly.kind));
-    let claimed = claimed(plan.workload.rules);
+    let claimed = claimed(plan.workload().rules);
     let observed = Guarantee {
         gap: counts.lost > 0,
         duplicates: counts.duplicates > 0,
@@ -276,7 +276,7 @@ fn measure(load: &Load, faults: &[Fault], is_exact: bool, mut outline: History) 
         downtime_after_healing: gaps.after_healing(),
         throughput_recovery: recovery::throughput_recovery(load, is_exact),
         availability: Some(availability::availability(load, faults, is_exact)),
-        steady_ppm: load.plan.workload.steady_ppm,
+        steady_ppm: load.plan.workload().steady_ppm,
         throughput_drop_ppm: load.throughput_drop_ppm(),
         steady_per_s: load.steady_per_s(),
         bytes_per_write: load.bytes_per_write(),
@@ -287,7 +287,7 @@ fn measure(load: &Load, faults: &[Fault], is_exact: bool, mut outline: History) 
 }
 
 /// The faults that were injected, in the order of their start.
-pub fn faults(plan: &WorkloadPlan, recorded: &Recorded) -> Vec<Fault> {
+pub fn faults(plan: &LoadPlan, recorded: &Recorded) -> Vec<Fault> {
     let planned = plan.faults.iter().zip(&recorded.faults);
     let mut faults: Vec<Fault> = planned.filter_map(|(plan, hit)| injected(plan, hit)).collect();
     sort_by_key(&mut faults, |fault| fault.at_ns);
@@ -296,7 +296,7 @@ pub fn faults(plan: &WorkloadPlan, recorded: &Recorded) -> Vec<Fault> {
 
 /// Why the schedule was not tested: a fault was never injected, or none had an effect.
 pub fn idle(
-    plan: &WorkloadPlan,
+    plan: &LoadPlan,
     recorded: &Recorded,
     faults: &[Fault],
     unreached: &[Unreached],

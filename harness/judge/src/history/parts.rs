@@ -63,7 +63,7 @@ pub struct Parts<'a> {
 
 impl<'a> Parts<'a> {
     pub fn new(load: &'a Load<'a>, normal_ns: Nanos) -> Parts<'a> {
-        let model = load.plan.workload.model;
+        let model = load.plan.workload().model;
         let write = |operation: &Operation| {
             let is_acknowledged = model.is_acknowledged_write(operation);
             // A write that returns false was served. A `cas` also fails when it finds another value.

@@ -24,7 +24,7 @@ pub fn throughput_recovery(load: &Load, is_exact: bool) -> Time {
     let Some(from) = load.recorded.faults.iter().filter_map(|fault| fault.at).max() else {
         return Time::None;
     };
-    let workload = &load.plan.workload;
+    let workload = load.plan.workload();
     let end = load.recorded.load_end_ns;
     // Throughput must be seen to stay up for this long.
     let confirm_ns = SETTLED.min(workload.after_ns / 2).max(2 * load.period_ns());
@@ -110,7 +110,7 @@ impl Target {
         let level =
             (steady - clients).max(steady / 2.0) / (load.steady.end - load.steady.start) as f64;
         Target {
-            per_ns: level * f64::from(load.plan.workload.steady_ppm) / 1e6,
+            per_ns: level * f64::from(load.plan.workload().steady_ppm) / 1e6,
             tolerance: clients + 2.0,
             stall_ns: if is_exact { 0 } else { REAL_STALL },
         }

@@ -41,7 +41,7 @@ fn is_served(load: &Load, operation: &Operation) -> bool {
 /// The wait for a row of calls of which only the last may have been served; `None` if all are
 /// writes.
 fn wait_with_a_read(load: &Load, attempts: &[&Operation]) -> Option<Outage> {
-    let model = load.plan.workload.model;
+    let model = load.plan.workload().model;
     let read = attempts.iter().find(|operation| !model.writes(&operation.call))?;
     let from = attempts.first()?.invoked_ns;
     let last = attempts.last()?;

@@ -8,7 +8,7 @@ use aftermath_core::faults::{ClusterEffect, Effect};
 use aftermath_core::hosts::{HostAt, HostFault};
 use aftermath_core::points::{Action, Point};
 use aftermath_core::sorting::sort_by_key;
-use aftermath_core::workload::{Recorded, WorkloadPlan};
+use aftermath_core::workload::{LoadPlan, Recorded};
 use aftermath_record::program_steps::{ProgramSteps, StepFault, TimedCrash};
 use aftermath_record::words::time;
 use aftermath_systems::protocol::Nanos;
@@ -18,7 +18,7 @@ const SHOWN_FAULTS: usize = 4;
 
 /// The part of a record about steps. `cluster` is that of the run, if it has one.
 pub fn describe(
-    plan: &WorkloadPlan,
+    plan: &LoadPlan,
     recorded: &Recorded,
     cluster: Option<&ClusterSpec>,
 ) -> ProgramSteps {
@@ -60,7 +60,7 @@ pub fn describe(
 
 /// What the fault with this number hit; empty if it was left out. The other nodes of its role
 /// follow it in the plan.
-fn hit_hosts(plan: &WorkloadPlan, recorded: &Recorded, number: usize) -> String {
+fn hit_hosts(plan: &LoadPlan, recorded: &Recorded, number: usize) -> String {
     let settings = &plan.faults[number].settings;
     let is_same = |next: &&HostFault| next.at == HostAt::After(0) && next.settings == *settings;
     let others = plan.faults[number + 1..].iter().take_while(is_same).count();
@@ -70,7 +70,7 @@ fn hit_hosts(plan: &WorkloadPlan, recorded: &Recorded, number: usize) -> String 
 
 /// How the fault with this number was set, if its name does not say all.
 fn manner(
-    plan: &WorkloadPlan,
+    plan: &LoadPlan,
     spec: &ClusterSpec,
     recorded: &Recorded,
     number: usize,
@@ -117,7 +117,7 @@ fn request_of(action: &Action) -> String {
 }
 
 /// One entry for each node that a crash at a planned time has met running.
-fn timed_crashes(plan: &WorkloadPlan, recorded: &Recorded, roles: &Roles) -> Vec<TimedCrash> {
+fn timed_crashes(plan: &LoadPlan, recorded: &Recorded, roles: &Roles) -> Vec<TimedCrash> {
     // A run that has observed all of its points must get the same record as one that has not.
     let points = recorded.points.before_faults(&recorded.faults);
     let mut crashes = Vec::new();

@@ -16,4 +16,4 @@ pub mod swarm;
 pub mod workload;
 
 pub use instants::{WHOLE, runs_of_seed, settled, strata};
-pub use service::{awaited, service_reference, service_run, settled_service, workload_run};
+pub use service::{awaited, load_run, service_reference, service_run, settled_service};

@@ -7,7 +7,7 @@ use aftermath_core::computing::Charging;
 use aftermath_core::faults::Effect;
 use aftermath_core::hosts::{HostAt, HostFault, HostPlace, HostsPlan, Input, PointKind};
 use aftermath_core::seed::Seed;
-use aftermath_core::workload::{Workload, WorkloadPlan};
+use aftermath_core::workload::{LoadPlan, Traffic};
 use aftermath_record::words::seconds;
 use aftermath_scenario::config::{FaultAt, FaultConfig, FaultPlace, PointNodes, ServiceConfig};
 use aftermath_systems::protocol::{MILLISECOND, Nanos, Payload, SECOND};
@@ -70,12 +70,7 @@ pub fn service_run(
 
 /// A run under a workload. A role as the target of a fault becomes its nodes; the backend resolves
 /// the ends of links, `leader` and `follower` when the fault starts.
-pub fn workload_run(
-    config: &ServiceConfig,
-    workload: &Workload,
-    seed: Seed,
-    stratum: u32,
-) -> WorkloadPlan {
+pub fn load_run(config: &ServiceConfig, traffic: Traffic, seed: Seed, stratum: u32) -> LoadPlan {
     let faults = faults(config, seed, stratum, |name| match config.cluster() {
         _ if [LEADER, FOLLOWER].contains(&name) => vec![HostPlace::Marked(name.into())],
         Some(cluster) => cluster.expand(name).into_iter().map(HostPlace::Host).collect(),
@@ -84,10 +79,10 @@ pub fn workload_run(
     let default_drain_ns = if config.cluster().is_some() { CLUSTER_DRAIN } else { SERVICE_DRAIN };
     let observes_steps =
         config.cluster().is_some_and(|spec| spec.deterministic && spec.observes_steps);
-    WorkloadPlan {
+    LoadPlan {
         variant: config.variant.unwrap_or_default().to_string(),
         seed: seed.0,
-        workload: workload.clone(),
+        traffic,
         start_ns: config.warm_up_ns,
         latency_ns: config.latency_ns,
         follows_steps: observes_steps
@@ -98,7 +93,6 @@ pub fn workload_run(
         timeout_ns: config.patience_ns,
         drain_ns: config.drain_within_ns.unwrap_or(default_drain_ns),
         default_drain: config.drain_within_ns.is_none(),
-        application: None,
     }
 }
 

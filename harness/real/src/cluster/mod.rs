@@ -66,7 +66,7 @@ use aftermath_core::image::UsedImage;
 use aftermath_core::source_lines::{SourceLine, WantedCall};
 use aftermath_core::start::{StartCost, StartRecording, StartScope};
 use aftermath_core::stopped::StopOutcome;
-use aftermath_core::workload::{Recorded, WorkloadPlan};
+use aftermath_core::workload::{LoadPlan, Recorded};
 use machine::MissingFiles;
 use reference_cache::ReferenceCache;
 use sandbox::start::{self, StartRequest};
@@ -113,13 +113,13 @@ impl Cluster {
 
     fn run_with_start(
         &self,
-        plan: &WorkloadPlan,
+        plan: &LoadPlan,
         request: StartRequest,
         file: &File,
     ) -> Result<(Recorded, Result<StartCost, String>), String> {
-        self.check(&Request::Workload(plan.clone())).map_err(|why| why.to_string())?;
+        self.check(&Request::Load(plan.clone())).map_err(|why| why.to_string())?;
         let spec = self.unpacked().map_err(|why| why.to_string())?;
-        let of_run = spec.for_plan(plan.application.as_ref());
+        let of_run = spec.for_plan(plan.application());
         let made = sandbox::run_with_start(&of_run, plan, (request, file));
         let (mut recorded, cost) = made.map_err(|why| why.to_string())?;
         reference::check_blame(spec, plan, &mut recorded);
@@ -127,9 +127,9 @@ impl Cluster {
     }
 }
 
-fn workload(request: &Request) -> Result<&WorkloadPlan, RunError> {
+fn workload(request: &Request) -> Result<&LoadPlan, RunError> {
     match request {
-        Request::Workload(plan) => Ok(plan),
+        Request::Load(plan) => Ok(plan),
         Request::Inputs(_) => {
             Err("a cluster runs a workload; write [workload] instead of [input]".into())
         }
@@ -141,21 +141,19 @@ impl Hosts for Cluster {
         self.check(request)?;
         let plan = workload(request)?;
         let spec = self.unpacked()?;
-        let mut of_run = spec.for_plan(plan.application.as_ref());
+        let mut of_run = spec.for_plan(plan.application());
         // An archive has the disks of the broken run, and not those of the runs that judge it.
-        if spec.archiving.disks.is_some()
-            && plan.application.as_ref().is_some_and(|it| it.is_reference)
-        {
+        if spec.archiving.disks.is_some() && plan.application().is_some_and(|it| it.is_reference) {
             of_run.to_mut().archiving.disks = None;
         }
         let mut recorded = sandbox::run(&of_run, plan)?;
         reference::check_blame(spec, plan, &mut recorded);
-        Ok(Response::Workload(recorded))
+        Ok(Response::Load(recorded))
     }
 
     fn record_with_start(
         &self,
-        plan: &WorkloadPlan,
+        plan: &LoadPlan,
         scope: StartScope,
     ) -> (Result<Recorded, RunError>, Result<StartRecording, String>) {
         let made = start::new_file().map_err(|error| error.to_string()).and_then(|file| {
@@ -171,7 +169,7 @@ impl Hosts for Cluster {
 
     fn record_after_start(
         &self,
-        plan: &WorkloadPlan,
+        plan: &LoadPlan,
         start: &StartRecording,
     ) -> Result<Recorded, String> {
         let request = StartRequest { is_replay: true, scope: start.scope };
@@ -179,7 +177,7 @@ impl Hosts for Cluster {
         cost.map(|_| recorded)
     }
 
-    fn record_reference(&self, plan: &WorkloadPlan) -> Result<Arc<Recorded>, RunError> {
+    fn record_reference(&self, plan: &LoadPlan) -> Result<Arc<Recorded>, RunError> {
         self.references.get(plan, || self.record(plan).map(Arc::new))
     }
 
@@ -193,33 +191,29 @@ impl Hosts for Cluster {
         Ok(preflight::check_machine(&self.spec, plan)?)
     }
 
-    fn self_test(&self, plan: &WorkloadPlan) -> Result<Vec<Control>, RunError> {
+    fn self_test(&self, plan: &LoadPlan) -> Result<Vec<Control>, RunError> {
         if self.spec.application.is_some() {
             let why = "a self-test checks a recipe's client, and an application has none; use \
                        `aftermath sweep`";
             return Err(RunError::unsupported(why));
         }
-        let plan = WorkloadPlan { faults: Vec::new(), follows_steps: false, ..plan.clone() };
-        self.check(&Request::Workload(plan.clone()))?;
+        let plan = LoadPlan { faults: Vec::new(), follows_steps: false, ..plan.clone() };
+        self.check(&Request::Load(plan.clone()))?;
         sandbox::self_test(self.unpacked()?, &preflight::ready_for_power_loss(&self.spec, plan))
     }
 
-    fn stop_at(&self, plan: &WorkloadPlan, at_ns: u64) -> Result<StopOutcome, RunError> {
+    fn stop_at(&self, plan: &LoadPlan, at_ns: u64) -> Result<StopOutcome, RunError> {
         if !self.spec.deterministic {
             return Err(RunError::unsupported("a cluster in real time cannot be stopped"));
         }
-        self.check(&Request::Workload(plan.clone()))?;
-        Ok(sandbox::stop::run_until(
-            &self.unpacked()?.for_plan(plan.application.as_ref()),
-            plan,
-            at_ns,
-        )?)
+        self.check(&Request::Load(plan.clone()))?;
+        Ok(sandbox::stop::run_until(&self.unpacked()?.for_plan(plan.application()), plan, at_ns)?)
     }
 
-    fn source_lines(&self, plan: &WorkloadPlan, calls: &[WantedCall]) -> Vec<Vec<SourceLine>> {
+    fn source_lines(&self, plan: &LoadPlan, calls: &[WantedCall]) -> Vec<Vec<SourceLine>> {
         match self.unpacked() {
             Ok(spec) if spec.deterministic => {
-                source_lines::find(&spec.for_plan(plan.application.as_ref()), plan, calls)
+                source_lines::find(&spec.for_plan(plan.application()), plan, calls)
             }
             _ => vec![Vec::new(); calls.len()],
         }

@@ -11,14 +11,14 @@ use aftermath_core::cluster::{
 use aftermath_core::faults::FaultSettings;
 use aftermath_core::hosts::{Feature, HostAt, HostFault, HostPlace};
 use aftermath_core::image::VolumeSource;
-use aftermath_core::workload::WorkloadPlan;
+use aftermath_core::workload::LoadPlan;
 use aftermath_interpose::trace::REWRITES;
 use std::collections::BTreeSet;
 use std::path::Path;
 
-pub fn check_scenario(spec: &ClusterSpec, plan: &WorkloadPlan) -> Result<()> {
+pub fn check_scenario(spec: &ClusterSpec, plan: &LoadPlan) -> Result<()> {
     check_hosts(spec)?;
-    if spec.application.is_some() != plan.application.is_some() {
+    if spec.application.is_some() != plan.application().is_some() {
         return Err(Error::Harness("the plan is for another kind of cluster".to_string()));
     }
     plan.faults.iter().try_for_each(|fault| check_fault(spec, fault))?;
@@ -28,7 +28,7 @@ pub fn check_scenario(spec: &ClusterSpec, plan: &WorkloadPlan) -> Result<()> {
 }
 
 /// Rejects the faults that this kernel or architecture cannot do.
-pub fn check_machine(spec: &ClusterSpec, plan: &WorkloadPlan) -> Result<()> {
+pub fn check_machine(spec: &ClusterSpec, plan: &LoadPlan) -> Result<()> {
     for fault in &plan.faults {
         check_tracer(Family::of(fault).needs(), spec.deterministic).map_err(|error| {
             error.context(format!("`{}` cannot be injected here", fault.settings.entry().name))
@@ -38,14 +38,14 @@ pub fn check_machine(spec: &ClusterSpec, plan: &WorkloadPlan) -> Result<()> {
 }
 
 /// Whether this machine could inject the faults of a plan if the cluster ran in real time.
-pub fn fits_real_time(spec: &ClusterSpec, plan: &WorkloadPlan) -> bool {
+pub fn fits_real_time(spec: &ClusterSpec, plan: &LoadPlan) -> bool {
     let in_real_time = ClusterSpec { deterministic: false, ..spec.clone() };
     check_scenario(&in_real_time, plan).is_ok() && check_machine(&in_real_time, plan).is_ok()
 }
 
 /// Gives the plan of a self-test a power loss for each role, if this machine can inject one. These
 /// faults never start. They only make the nodes keep durable copies.
-pub fn ready_for_power_loss(spec: &ClusterSpec, plan: WorkloadPlan) -> WorkloadPlan {
+pub fn ready_for_power_loss(spec: &ClusterSpec, plan: LoadPlan) -> LoadPlan {
     let faults = spec.roles.iter().map(|role| HostFault {
         settings: FaultSettings::PowerLoss(Default::default()),
         place: HostPlace::Host(role.name.clone()),
@@ -54,7 +54,7 @@ pub fn ready_for_power_loss(spec: &ClusterSpec, plan: WorkloadPlan) -> WorkloadP
         is_optional: false,
         draws: None,
     });
-    let ready = WorkloadPlan { faults: faults.collect(), ..plan.clone() };
+    let ready = LoadPlan { faults: faults.collect(), ..plan.clone() };
     if check_machine(spec, &ready).is_ok() { ready } else { plan }
 }
 

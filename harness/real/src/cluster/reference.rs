@@ -10,10 +10,10 @@
 use super::sandbox::{self, exchange::Purpose};
 use aftermath_core::cluster::ClusterSpec;
 use aftermath_core::computing::Charging;
-use aftermath_core::workload::{Absence, LongOutage, LostNode, Recorded, WorkloadPlan};
+use aftermath_core::workload::{Absence, LoadPlan, LongOutage, LostNode, Recorded};
 
 /// Excuses a permanent outage, and lost nodes, that also occur without faults.
-pub fn check_blame(spec: &ClusterSpec, plan: &WorkloadPlan, run: &mut Recorded) {
+pub fn check_blame(spec: &ClusterSpec, plan: &LoadPlan, run: &mut Recorded) {
     let is_down = run.long_outage == Some(LongOutage::Permanent);
     let lost = match &run.absence {
         Some(Absence::Permanent(nodes)) => nodes.clone(),
@@ -27,7 +27,7 @@ pub fn check_blame(spec: &ClusterSpec, plan: &WorkloadPlan, run: &mut Recorded) 
     plan.follows_steps = false;
     plan.observes_points = false;
     plan.charging = Charging::default();
-    plan.workload.length_ns = run.load_end_ns;
+    plan.set_length(run.load_end_ns);
     if lost.is_empty() {
         plan.drain_ns = 0;
     }

@@ -2,7 +2,7 @@
 
 use super::threads::Lock;
 use aftermath_core::hosts::RunError;
-use aftermath_core::workload::{Recorded, WorkloadPlan};
+use aftermath_core::workload::{LoadPlan, Recorded};
 use std::collections::VecDeque;
 use std::sync::{Arc, OnceLock};
 
@@ -13,11 +13,11 @@ type Outcome = Result<Arc<Recorded>, RunError>;
 
 /// The runs with their plans, the most recently used first.
 #[derive(Default)]
-pub struct ReferenceCache(Lock<VecDeque<(WorkloadPlan, Arc<OnceLock<Outcome>>)>>);
+pub struct ReferenceCache(Lock<VecDeque<(LoadPlan, Arc<OnceLock<Outcome>>)>>);
 
 impl ReferenceCache {
     /// The run of a plan. `make` makes it, unless another thread has, or is about to.
-    pub fn get(&self, plan: &WorkloadPlan, make: impl FnOnce() -> Outcome) -> Outcome {
+    pub fn get(&self, plan: &LoadPlan, make: impl FnOnce() -> Outcome) -> Outcome {
         let mut known = self.0.lock();
         let position = known.iter().position(|(other, _)| other == plan);
         let entry = position.and_then(|position| known.remove(position));

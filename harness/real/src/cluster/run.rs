@@ -14,7 +14,7 @@ use super::tokens::Tokens;
 use crate::error::{Error, Result};
 use aftermath_core::check::{Generator, Operation};
 use aftermath_core::cluster::{ClusterSpec, Control};
-use aftermath_core::workload::{Event, Recorded, WorkloadPlan};
+use aftermath_core::workload::{Event, LoadPlan, Recorded};
 use std::collections::BTreeMap;
 use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, OnceLock};
@@ -22,7 +22,7 @@ use std::time::{Duration, Instant};
 
 pub struct Run {
     pub spec: ClusterSpec,
-    pub plan: WorkloadPlan,
+    pub plan: LoadPlan,
     pub network: Arc<Network>,
     pub nodes: Vec<Node>,
     pub clients: Vec<ClientSlot>,
@@ -64,9 +64,16 @@ pub struct ClientSlot {
 
 /// The workload so far.
 pub struct Progress {
-    pub generator: Generator,
+    /// An application has none.
+    pub generator: Option<Generator>,
     /// In the order of invocation.
     pub history: Vec<Operation>,
+}
+
+impl Progress {
+    pub fn generator(&mut self) -> &mut Generator {
+        self.generator.as_mut().expect("only a workload generates calls")
+    }
 }
 
 impl Run {

@@ -38,7 +38,7 @@ impl Activity {
         let backend = &case.config.service.hosts;
         let request = request(scenario, case, seed, references);
         let impossible = match &request {
-            Request::Workload(plan) => backend.record(plan)?.impossible,
+            Request::Load(plan) => backend.record(plan)?.impossible,
             Request::Inputs(plan) if plan.faults.is_empty() => {
                 let subject = ServiceSubject { scenario, case, references };
                 subject.with_reference(seed, Clone::clone)?.impossible
@@ -91,7 +91,7 @@ fn request(
 ) -> Request {
     let id = RunId { seed, stratum: None };
     if let Some(subject) = RecordedSubject::of(scenario, case) {
-        return Request::Workload(subject.plan(id));
+        return Request::Load(subject.plan(id));
     }
     let subject = ServiceSubject { scenario, case, references };
     Request::Inputs(subject.with_reference(seed, |reference| subject.plan(id, reference)))

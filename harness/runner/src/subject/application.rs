@@ -9,7 +9,7 @@ use aftermath_core::cluster::ClusterSpec;
 use aftermath_core::computing::Charging;
 use aftermath_core::hosts::RunError;
 use aftermath_core::seed::Seed;
-use aftermath_core::workload::{Recorded, WorkloadPlan};
+use aftermath_core::workload::{LoadPlan, Recorded};
 use aftermath_judge::history::HistoryRun;
 use aftermath_judge::record::RunId;
 use aftermath_record::record::{Counts, Record, Status};
@@ -28,15 +28,15 @@ pub struct ApplicationKind<'a> {
 }
 
 impl RecordedKind for ApplicationKind<'_> {
-    fn plan(&self, seed: Seed, stratum: u32) -> WorkloadPlan {
+    fn plan(&self, seed: Seed, stratum: u32) -> LoadPlan {
         application_run(&self.case.config, seed, stratum).expect("`of` has checked the kind")
     }
 
-    fn try_without_faults(&self, plan: &WorkloadPlan) -> Result<(), String> {
+    fn try_without_faults(&self, plan: &LoadPlan) -> Result<(), String> {
         self.reference(&self.with_outputs(plan)?, &ReferenceVariation::Plain).map(drop)
     }
 
-    fn informed(&self, plan: WorkloadPlan) -> WorkloadPlan {
+    fn informed(&self, plan: LoadPlan) -> LoadPlan {
         let (mut plan, expectation) = self.expectation(&plan);
         if let Ok(expectation) = expectation {
             expectation.inform(&mut plan);
@@ -46,7 +46,7 @@ impl RecordedKind for ApplicationKind<'_> {
 
     fn run(
         &self,
-        plan: &WorkloadPlan,
+        plan: &LoadPlan,
         id: RunId,
         folder: Option<String>,
     ) -> (Record, Result<Recorded, RunError>) {
@@ -79,20 +79,20 @@ impl<'a> ApplicationKind<'a> {
 
     fn run_once(
         &self,
-        plan: &WorkloadPlan,
+        plan: &LoadPlan,
         id: RunId,
         folder: Option<String>,
         may_end_early: bool,
     ) -> (Record, Result<Recorded, RunError>) {
         let ApplicationKind { scenario, case, .. } = *self;
         let (plan, expectation) = &self.expectation(plan);
-        let spec = &*self.spec.for_plan(plan.application.as_ref());
+        let spec = &*self.spec.for_plan(plan.application());
         let application = self.with_outputs_of(spec);
         let mut informed = plan.clone();
         let mut result = match expectation {
             Ok(expectation) => {
                 expectation.inform(&mut informed);
-                informed.application.get_or_insert_default().may_end_early = may_end_early;
+                informed.application_mut().may_end_early = may_end_early;
                 match self.run_maker {
                     Some(make) => make(&informed),
                     None => case.config.service.hosts.record(&informed),
@@ -118,32 +118,32 @@ impl<'a> ApplicationKind<'a> {
 
     /// The plan with the outputs that a run discovers, if the scenario has none, and with what its
     /// inputs change in large ones.
-    fn with_outputs(&self, plan: &WorkloadPlan) -> Result<WorkloadPlan, String> {
+    fn with_outputs(&self, plan: &LoadPlan) -> Result<LoadPlan, String> {
         let mut plan = plan.clone();
         if self.application.outputs.is_empty() {
             let make = |known: &Discovered, variation: &ReferenceVariation| {
                 let mut plan = plan.clone();
-                plan.application.get_or_insert_default().discovered = known.clone();
+                plan.application_mut().discovered = known.clone();
                 self.reference(&plan, variation)
             };
             let discovered = discover(self.spec, self.application, &make)?;
-            let own = plan.application.get_or_insert_default();
+            let own = plan.application_mut();
             own.goals = vec![None; discovered.outputs.len()];
             own.discovered = discovered;
         }
         // The plain run is made again only if its inputs have changed rows that it had hidden.
         let plain = self.reference(&plan, &ReferenceVariation::Plain)?;
-        plan.application.get_or_insert_default().touched = touched_seeds(&plain);
+        plan.application_mut().touched = touched_seeds(&plain);
         Ok(plan)
     }
 
     /// The plan with its outputs, and what the main reference runs say about those.
-    fn expectation(&self, plan: &WorkloadPlan) -> (WorkloadPlan, Result<ExpectedOutputs, String>) {
+    fn expectation(&self, plan: &LoadPlan) -> (LoadPlan, Result<ExpectedOutputs, String>) {
         let plan = match self.with_outputs(plan) {
             Ok(plan) => plan,
             Err(why) => return (plan.clone(), Err(why)),
         };
-        let spec = self.spec.for_plan(plan.application.as_ref());
+        let spec = self.spec.for_plan(plan.application());
         let application = self.with_outputs_of(&spec);
         let expectation =
             ExpectedOutputs::new(application, &|variation| self.reference(&plan, variation));
@@ -152,7 +152,7 @@ impl<'a> ApplicationKind<'a> {
 
     fn reference(
         &self,
-        plan: &WorkloadPlan,
+        plan: &LoadPlan,
         variation: &ReferenceVariation,
     ) -> Result<Arc<Recorded>, String> {
         let mut plan = reference(plan, self.spec, self.application, variation);

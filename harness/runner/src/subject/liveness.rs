@@ -10,7 +10,7 @@ use aftermath_core::hosts::{
     Capabilities, Hosts, HostsPlan, Input, OUTSIDE, PacketKind, RunResult, Sent,
 };
 use aftermath_core::operator::Damage;
-use aftermath_core::workload::{LongOutage, Recorded, WorkloadPlan};
+use aftermath_core::workload::{LoadPlan, LongOutage, Recorded};
 use aftermath_judge::status::AfterHealing;
 use aftermath_record::words::{client_error, seconds};
 use aftermath_systems::protocol::{MILLISECOND, Nanos, SECOND};
@@ -191,15 +191,15 @@ fn has_client_stopped(result: &RunResult, healed: Nanos, probes_from: Nanos) -> 
 /// Excuses a permanent outage of a simulated service that also occurs without faults. A store that
 /// is full after the hundredth write looks exactly like one that never recovers, so the run is made
 /// again without its faults and with an equally long load.
-pub fn check_outage(hosts: &dyn Hosts, plan: &WorkloadPlan, run: &mut Recorded) {
+pub fn check_outage(hosts: &dyn Hosts, plan: &LoadPlan, run: &mut Recorded) {
     if run.long_outage != Some(LongOutage::Permanent) || !hosts.capabilities().is_simulated() {
         return;
     }
-    let mut plan = WorkloadPlan { faults: Vec::new(), ..plan.clone() };
-    plan.workload.length_ns = run.load_end_ns.saturating_sub(plan.start_ns);
+    let mut plan = LoadPlan { faults: Vec::new(), ..plan.clone() };
+    plan.set_length(run.load_end_ns.saturating_sub(plan.start_ns));
     let is_served = hosts.record(&plan).is_ok_and(|control| {
         let last = control.history.iter().filter(|call| call.invoked_ns >= control.load_end_ns);
-        last.filter(|operation| operation.is_ok()).any(|ok| plan.workload.model.writes(&ok.call))
+        last.filter(|operation| operation.is_ok()).any(|ok| plan.workload().model.writes(&ok.call))
     });
     if !is_served {
         let why = "without faults no write succeeds after an equally long load either, so check the \

@@ -5,7 +5,7 @@
 
 use aftermath_core::hosts::{HostFault, HostsPlan, InjectedFault, LossControl, Request};
 use aftermath_core::seed::Seed;
-use aftermath_core::workload::WorkloadPlan;
+use aftermath_core::workload::LoadPlan;
 use aftermath_judge::plan::service_reference;
 use aftermath_scenario::config::{Kept, ServiceConfig};
 
@@ -34,14 +34,14 @@ pub fn with_inputs(
 /// The same for a run of a workload.
 pub fn with_workload(
     config: &ServiceConfig,
-    plan: &WorkloadPlan,
+    plan: &LoadPlan,
     injected: &[InjectedFault],
 ) -> Option<String> {
     if !needs_control(config, &plan.faults, injected) {
         return None;
     }
-    let plan = WorkloadPlan { seed: 0, faults: Vec::new(), ..plan.clone() };
-    let control = LossControl { request: Request::Workload(plan), forbids_duplicates: false };
+    let plan = LoadPlan { seed: 0, faults: Vec::new(), ..plan.clone() };
+    let control = LossControl { request: Request::Load(plan), forbids_duplicates: false };
     config.service.hosts.outliving_state(&control)
 }
 

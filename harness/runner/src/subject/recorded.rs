@@ -18,7 +18,7 @@ use aftermath_core::seed::Seed;
 use aftermath_core::sorting::sort_by_key;
 use aftermath_core::source_lines::{SourceLine, WantedCall};
 use aftermath_core::stopped::StopOutcome;
-use aftermath_core::workload::{Recorded, WorkloadPlan};
+use aftermath_core::workload::{LoadPlan, Recorded};
 use aftermath_judge::plan::WHOLE;
 use aftermath_judge::record::RunId;
 use aftermath_judge::signature::Signature;
@@ -172,7 +172,7 @@ impl<'a> RecordedSubject<'a> {
         self.case.config.service.hosts.capabilities()
     }
 
-    pub fn plan(&self, id: RunId) -> WorkloadPlan {
+    pub fn plan(&self, id: RunId) -> LoadPlan {
         let mut plan = self.kind().plan(Seed(self.seed_of(id.seed)), id.stratum.unwrap_or(0));
         plan.follows_steps |= self.lists_points;
         plan.observes_points = self.observes_points;
@@ -247,11 +247,11 @@ impl<'a> RecordedSubject<'a> {
     }
 
     /// Checks that the backend supports the plan. A simulated backend also makes the run twice.
-    fn try_plan(&self, plan: &WorkloadPlan) -> Result<(), RunError> {
+    fn try_plan(&self, plan: &LoadPlan) -> Result<(), RunError> {
         let hosts = &self.case.config.service.hosts;
         let capabilities = self.capabilities();
         require_faults(capabilities, &plan.faults)?;
-        hosts.check(&Request::Workload(plan.clone()))?;
+        hosts.check(&Request::Load(plan.clone()))?;
         self.kind().try_without_faults(plan).map_err(|why| self.secrets().mask(&why))?;
         if !capabilities.is_simulated() {
             return Ok(());

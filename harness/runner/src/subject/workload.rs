@@ -7,9 +7,9 @@ use super::outliving;
 use aftermath_core::cluster::TARGET_WAIT_NS;
 use aftermath_core::hosts::{HostAt, InjectedFault, LeftOut, RunError};
 use aftermath_core::seed::Seed;
-use aftermath_core::workload::{Recorded, Workload, WorkloadPlan};
+use aftermath_core::workload::{LoadPlan, Recorded, Traffic, Workload};
 use aftermath_judge::history::{HistoryRun, record};
-use aftermath_judge::plan::workload_run;
+use aftermath_judge::plan::load_run;
 use aftermath_judge::record::RunId;
 use aftermath_record::record::Record;
 use aftermath_scenario::config::{Scenario, ServiceCase};
@@ -24,13 +24,13 @@ pub struct WorkloadKind<'a> {
 }
 
 impl RecordedKind for WorkloadKind<'_> {
-    fn plan(&self, seed: Seed, stratum: u32) -> WorkloadPlan {
-        workload_run(&self.case.config, self.workload, seed, stratum)
+    fn plan(&self, seed: Seed, stratum: u32) -> LoadPlan {
+        load_run(&self.case.config, Traffic::Workload(self.workload.clone()), seed, stratum)
     }
 
     fn run(
         &self,
-        plan: &WorkloadPlan,
+        plan: &LoadPlan,
         id: RunId,
         folder: Option<String>,
     ) -> (Record, Result<Recorded, RunError>) {
@@ -56,7 +56,7 @@ impl<'a> WorkloadKind<'a> {
 
     /// A swarm may aim at the leader while its other faults leave none. Nobody has asked for such a
     /// fault, so it counts as optional.
-    fn as_judged(&self, plan: &WorkloadPlan, result: &Result<Recorded, RunError>) -> WorkloadPlan {
+    fn as_judged(&self, plan: &LoadPlan, result: &Result<Recorded, RunError>) -> LoadPlan {
         let mut plan = plan.clone();
         let is_drawn = self.case.generated.as_ref().is_some_and(|case| case.has_drawn_faults);
         if let (true, Ok(run)) = (is_drawn, result) {

@@ -13,7 +13,7 @@ pub use crate::worlds::Worlds;
 pub use aftermath_input::{Columns, Event, Events, Kept, Pace, Recording};
 pub use cycle::EXTREME_STEPS;
 pub use drawn::Draws;
-pub use service::{AnyCase, ClusterSource, Generated, Kind, LoadTimes, ServiceCase, ServiceConfig};
+pub use service::{AnyCase, ClusterSource, Generated, Kind, ServiceCase, ServiceConfig};
 
 use aftermath_core::Registry;
 use aftermath_core::claims::Claims;

@@ -8,6 +8,7 @@ use aftermath_core::claims::Claims;
 use aftermath_core::cluster::ClusterSpec;
 use aftermath_core::computing::EarlierCharges;
 use aftermath_core::hosts::Capabilities;
+use aftermath_core::workload::LoadTimes;
 use aftermath_core::workload::Workload;
 use aftermath_core::{Registry, ServiceEntry};
 use aftermath_systems::protocol::Nanos;
@@ -111,15 +112,6 @@ pub enum Kind {
     /// Real processes with inputs and outputs, which `spec.application` describes. Its runs are
     /// judged by runs without faults.
     Application { spec: Box<ClusterSpec>, source: Arc<ClusterSource>, load: LoadTimes },
-}
-
-/// For how long faults can come in a run of a workload or of an application.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
-pub struct LoadTimes {
-    /// The load lasts at least this long, ns.
-    pub length_ns: Nanos,
-    /// It continues this long after the last fault has healed, ns.
-    pub after_ns: Nanos,
 }
 
 impl Kind {

@@ -20,7 +20,7 @@ static ACTIVE: AtomicUsize = AtomicUsize::new(0);
 pub(crate) fn preempts(request: &Request) -> bool {
     let faults = match request {
         Request::Inputs(plan) => &plan.faults,
-        Request::Workload(plan) => &plan.faults,
+        Request::Load(plan) => &plan.faults,
     };
     faults.iter().any(|fault| matches!(fault.settings.effect(), Effect::Preempt { .. }))
 }

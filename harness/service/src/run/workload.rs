@@ -13,7 +13,7 @@ use aftermath_core::check::{Call, Generator, Operation};
 use aftermath_core::final_phase::{FinalPhase, Step};
 use aftermath_core::hosts::{HostFault, HostPlace, HostsPlan, Survey};
 use aftermath_core::seed::{Draw, Seed};
-use aftermath_core::workload::{Client, LongOutage, Recorded, WorkloadPlan};
+use aftermath_core::workload::{Client, LoadPlan, LongOutage, Recorded};
 use aftermath_units::{MILLISECOND, Nanos};
 use std::mem::{ManuallyDrop, take};
 use std::time::Duration;
@@ -26,7 +26,7 @@ const SECOND: Nanos = 1000 * MILLISECOND;
 /// Returns why the system or the plan cannot be run, with a hint.
 pub(crate) fn record(
     system: System,
-    plan: WorkloadPlan,
+    plan: LoadPlan,
     progress: &Progress,
 ) -> Result<Recorded, String> {
     // The process ends with the run, so nothing has to be taken down.
@@ -44,7 +44,7 @@ pub(crate) fn record(
 /// As [`record`], but returns what the hosts did during the load.
 pub(crate) fn survey_workload(
     system: System,
-    plan: WorkloadPlan,
+    plan: LoadPlan,
     progress: &Progress,
 ) -> Result<Survey, String> {
     let points = PointLog::default();
@@ -69,7 +69,7 @@ enum Stop {
 
 struct Run<'p> {
     world: World<'p>,
-    plan: WorkloadPlan,
+    plan: LoadPlan,
     /// The number of nodes. The hosts of the clients follow theirs.
     nodes: usize,
     clients: Clients,
@@ -82,7 +82,7 @@ struct Run<'p> {
 impl<'p> Run<'p> {
     fn new(
         system: System,
-        plan: WorkloadPlan,
+        plan: LoadPlan,
         progress: &'p Progress,
         points: Option<&PointLog>,
     ) -> Result<Run<'p>, String> {
@@ -107,7 +107,7 @@ impl<'p> Run<'p> {
         let mut world = World::new(hosts, without_inputs, progress, points)?;
         world.load_until = u64::MAX;
         world.log.lock().must_reach.extend(system.must_reach);
-        let workload = &plan.workload;
+        let workload = plan.workload();
         let generator = Generator::new(workload.model, plan.seed, workload.reads, workload.keys);
         Ok(Run {
             world,
@@ -145,7 +145,7 @@ impl<'p> Run<'p> {
 
     fn load(&mut self) -> Result<(), Stop> {
         let mut pace = Pace::new(&self.plan, self.clients.count());
-        let workload = &self.plan.workload;
+        let workload = self.plan.workload();
         let shortest = ms(self.plan.start_ns.saturating_add(workload.length_ns));
         let after = ms(workload.after_ns);
         while self.world.now < shortest
@@ -238,7 +238,7 @@ impl<'p> Run<'p> {
     }
 
     fn missing_leaders(&self) -> Option<String> {
-        (self.plan.workload.single_leader && !self.world.leaders.are_reported()).then(|| {
+        (self.plan.workload().single_leader && !self.world.leaders.are_reported()).then(|| {
             "`single_leader` is set, but no host said whether it leads; call \
              `Host::set_leader` whenever a host gains or loses the leadership"
                 .to_string()
@@ -354,8 +354,8 @@ struct Pace {
 }
 
 impl Pace {
-    fn new(plan: &WorkloadPlan, clients: usize) -> Pace {
-        let period_ns = SECOND.div_ceil(plan.workload.rate_per_s.max(1).into());
+    fn new(plan: &LoadPlan, clients: usize) -> Pace {
+        let period_ns = SECOND.div_ceil(plan.workload().rate_per_s.max(1).into());
         let mut draw = Seed(plan.seed).stream("pace");
         let due_ns = (0..clients).map(|_| plan.start_ns + draw.below(period_ns)).collect();
         Pace { start_ns: plan.start_ns, period_ns, due_ns, draw }

@@ -3,7 +3,7 @@
 use super::{MS, fault, on};
 use aftermath_core::check::{Model, Rules, Value, check_leaders};
 use aftermath_core::hosts::Hosts;
-use aftermath_core::workload::{Workload, WorkloadPlan};
+use aftermath_core::workload::{LoadPlan, Traffic, Workload};
 use aftermath_service::{Host, Service, System};
 use std::fs::File;
 use std::future::pending;
@@ -56,14 +56,13 @@ fn leadership_gained_after_a_blocking_call_starts_after_it() {
         overlap_ppm: None,
         bursts: Vec::new(),
     };
-    let plan = WorkloadPlan {
+    let plan = LoadPlan {
         follows_steps: false,
         observes_points: false,
         charging: Default::default(),
-        application: None,
         variant: String::new(),
         seed: 7,
-        workload,
+        traffic: Traffic::Workload(workload),
         start_ns: 0,
         latency_ns: MS,
         faults: vec![fault(r#"{"storage-slow": {"by": "40ms"}}"#, on("b"), 20, 100)],

@@ -8,13 +8,13 @@ mod partial;
 mod verdicts;
 
 use super::{HistoryRun, judge};
-use crate::plan::workload_run;
+use crate::plan::load_run;
 use crate::record::RunId;
 use aftermath_core::Registry;
 use aftermath_core::check::{Call, Checker, Operation, Outcome, Tenure, Value};
 use aftermath_core::hosts::{Capabilities, Hosts, InjectedFault, Request, Response, RunError};
 use aftermath_core::seed::Seed;
-use aftermath_core::workload::{Client, Recorded};
+use aftermath_core::workload::{Client, Recorded, Traffic};
 use aftermath_record::evidence::Unproven;
 use aftermath_record::record::{Record, Status};
 use aftermath_scenario::config::Scenario;
@@ -74,7 +74,12 @@ impl Test {
     fn judge_result(&self, result: &Result<Recorded, RunError>) -> Record {
         let scenario = &self.scenario;
         let case = &self.scenario.services[0];
-        let plan = &workload_run(&case.config, case.config.workload().unwrap(), Seed(0), 0);
+        let plan = &load_run(
+            &case.config,
+            Traffic::Workload(case.config.workload().unwrap().clone()),
+            Seed(0),
+            0,
+        );
         let run = HistoryRun { scenario, case, plan, result, folder: Some("runs/0".to_string()) };
         judge(&run, RunId { seed: 0, stratum: None }, self.backend, self.checker.clone())
     }

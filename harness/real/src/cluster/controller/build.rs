@@ -22,12 +22,12 @@ use aftermath_core::application::Destination;
 use aftermath_core::check::Generator;
 use aftermath_core::cluster::{ClusterSpec, readers};
 use aftermath_core::hosts::InjectedFault;
-use aftermath_core::workload::{self, Recorded, WorkloadPlan};
+use aftermath_core::workload::{self, LoadPlan, Recorded, Traffic};
 use aftermath_interpose::trace::Watch;
 use std::io;
 use std::sync::Arc;
 
-pub fn build(spec: &ClusterSpec, plan: WorkloadPlan) -> io::Result<Run> {
+pub fn build(spec: &ClusterSpec, plan: LoadPlan) -> io::Result<Run> {
     let topology = Topology::new(spec, plan.seed);
     topology.create_files(spec, fence::PART)?;
     description::write(spec)?;
@@ -51,10 +51,13 @@ pub fn build(spec: &ClusterSpec, plan: WorkloadPlan) -> io::Result<Run> {
     let clients: Vec<_> = clients.into_iter().collect::<io::Result<_>>().map_err(no_network)?;
 
     let recorded = empty_result(&plan, &nodes, &clients);
-    let workload = &plan.workload;
-    let generator = Generator::new(workload.model, plan.seed, workload.reads, workload.keys);
-    let always_watches_leaders =
-        !spec.deterministic || spec.needs_leaders || workload.single_leader;
+    let (generator, claims_one_leader) = match &plan.traffic {
+        Traffic::Workload(it) => {
+            (Some(Generator::new(it.model, plan.seed, it.reads, it.keys)), it.single_leader)
+        }
+        Traffic::Application(_) => (None, false),
+    };
+    let always_watches_leaders = !spec.deterministic || spec.needs_leaders || claims_one_leader;
     Ok(Run {
         spec: spec.clone(),
         readers: readers_of(spec, &plan),
@@ -79,7 +82,7 @@ pub fn build(spec: &ClusterSpec, plan: WorkloadPlan) -> io::Result<Run> {
 
 /// The first client sends the inputs, and each output has one of the others. Outputs that are read
 /// together use only the first of theirs, unless a fault names a reader.
-fn readers_of(spec: &ClusterSpec, plan: &WorkloadPlan) -> Vec<usize> {
+fn readers_of(spec: &ClusterSpec, plan: &LoadPlan) -> Vec<usize> {
     let shared = readers::client_of_each(spec);
     let own = 1..=shared.len();
     let is_reader = |word: &str| own.clone().any(|client| client_name(client) == word);
@@ -142,7 +145,7 @@ fn build_client(
 
 /// The result before anything has happened. It has an entry for each host and each planned fault,
 /// so a fault that never starts is still listed.
-fn empty_result(plan: &WorkloadPlan, nodes: &[Node], clients: &[ClientSlot]) -> Recorded {
+fn empty_result(plan: &LoadPlan, nodes: &[Node], clients: &[ClientSlot]) -> Recorded {
     let mut recorded = Recorded::default();
     for node in nodes {
         recorded.nodes.push(node.name().to_string());

@@ -37,7 +37,7 @@ impl Floods {
         }
         self.window_start = Instant::now();
         let has_no_fault = run.is_waiting_out.load(Ordering::SeqCst);
-        let is_reference = run.plan.application.as_ref().is_some_and(|plan| plan.is_reference);
+        let is_reference = run.plan.application().is_some_and(|plan| plan.is_reference);
         let has_load = run.load_start.get().is_some();
         let limit = if is_reference && has_load { REFERENCE_WINDOWS } else { WINDOWS };
         for (node, (known, windows)) in run.nodes.iter().zip(&mut self.nodes) {

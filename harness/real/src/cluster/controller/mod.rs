@@ -35,7 +35,7 @@ use crate::os::delays::Delays;
 use crate::os::mounts;
 use crate::os::spawn::subprocess;
 use aftermath_core::cluster::ClusterSpec;
-use aftermath_core::workload::WorkloadPlan;
+use aftermath_core::workload::LoadPlan;
 use build::{build, no_network};
 use collect::collect;
 use std::io;
@@ -97,7 +97,7 @@ fn probe_network() -> io::Result<()> {
 }
 
 /// Covers the machine's files with a layer, and its bundles of authorities with that of the run.
-fn cover_machine(spec: &ClusterSpec, plan: &WorkloadPlan) -> io::Result<()> {
+fn cover_machine(spec: &ClusterSpec, plan: &LoadPlan) -> io::Result<()> {
     // Searching is faster without the layer.
     let bundles = trust::is_needed(spec).then(|| bundles::on_this_machine(spec));
     machine_cover::apply(spec, needs_claims(spec, plan))?;
@@ -108,7 +108,7 @@ fn cover_machine(spec: &ClusterSpec, plan: &WorkloadPlan) -> io::Result<()> {
     Ok(())
 }
 
-fn simulate(spec: &ClusterSpec, plan: &WorkloadPlan, purpose: Purpose) -> io::Result<()> {
+fn simulate(spec: &ClusterSpec, plan: &LoadPlan, purpose: Purpose) -> io::Result<()> {
     if let Some(origin) = &spec.archiving.origin {
         origin::present(origin, spec.archiving.disks.as_deref())?;
     }
@@ -129,7 +129,7 @@ fn simulate(spec: &ClusterSpec, plan: &WorkloadPlan, purpose: Purpose) -> io::Re
 }
 
 /// Makes one run, in real or in virtual time, and writes its result.
-fn control(spec: &ClusterSpec, plan: WorkloadPlan, purpose: Purpose) -> io::Result<()> {
+fn control(spec: &ClusterSpec, plan: LoadPlan, purpose: Purpose) -> io::Result<()> {
     // The threads of a run are never joined: they end with the process.
     let run: &'static Run = Box::leak(Box::new(build(spec, plan)?));
     machine_cover::notes_of_passed(spec).into_iter().for_each(|note| run.note(note));

@@ -94,7 +94,7 @@ fn report(run: &Run, node: &Node, end: &End, cause: Option<usize>) {
 /// Whether a node of an application keeps failing although no fault has come. Restarting it until a
 /// timeout would take long, and explain less.
 fn never_runs(run: &Run, node: &Node) -> bool {
-    let is_reference = run.plan.application.as_ref().is_some_and(|plan| plan.is_reference);
+    let is_reference = run.plan.application().is_some_and(|plan| plan.is_reference);
     let is_undisturbed = is_reference || run.load_start.get().is_none();
     let failures_max = if node.role.server.is_some() { 1 } else { FAILURES_MAX };
     run.spec.application.is_some() && is_undisturbed && node.failures_in_a_row() >= failures_max

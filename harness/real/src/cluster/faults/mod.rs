@@ -49,7 +49,7 @@ pub use needs::Needs;
 use super::run::Run;
 use aftermath_core::cluster::ClusterSpec;
 use aftermath_core::hosts::HostPlace;
-use aftermath_core::workload::WorkloadPlan;
+use aftermath_core::workload::LoadPlan;
 
 /// The place of a fault as the scenario names it, such as "leader" or "n1 <-> others".
 pub fn planned_place(place: &HostPlace) -> String {
@@ -66,25 +66,25 @@ pub fn planned_place(place: &HostPlace) -> String {
 ///
 /// Needs change the calls that a node's agent makes, and with them the whole run. The runs of a
 /// sweep must be equal until their faults start, so all of them are ready for a power loss.
-pub fn needs_of_node(spec: &ClusterSpec, plan: &WorkloadPlan, node: &str) -> Needs {
+pub fn needs_of_node(spec: &ClusterSpec, plan: &LoadPlan, node: &str) -> Needs {
     let loss = if plan.follows_steps { disk::Loss::Unsynced } else { disk::Loss::Nothing };
     needs_of_faults(spec, plan, node).union(disk::needs_for_loss(loss))
 }
 
 /// The nodes whose disks a fault of the plan can take back to what was synced.
-pub fn nodes_with_copies(spec: &ClusterSpec, plan: &WorkloadPlan) -> Vec<String> {
+pub fn nodes_with_copies(spec: &ClusterSpec, plan: &LoadPlan) -> Vec<String> {
     let nodes = spec.nodes().map(|(node, _)| node);
     nodes.filter(|node| needs_of_faults(spec, plan, node).durable_copies).collect()
 }
 
 /// Whether the run follows which host changes which file of the machine, so that faults of a disk reach
 /// those files. In real time that takes a tracer, which only some of those faults bring along.
-pub fn needs_claims(spec: &ClusterSpec, plan: &WorkloadPlan) -> bool {
+pub fn needs_claims(spec: &ClusterSpec, plan: &LoadPlan) -> bool {
     let mut needs = plan.faults.iter().map(|fault| Family::of(fault).needs());
     needs.any(|it| it.traced_syncs || (spec.deterministic && (it.data_on_disk || it.own_files)))
 }
 
-fn needs_of_faults(spec: &ClusterSpec, plan: &WorkloadPlan, node: &str) -> Needs {
+fn needs_of_faults(spec: &ClusterSpec, plan: &LoadPlan, node: &str) -> Needs {
     let faults = plan.faults.iter().filter(|fault| may_hit(spec, &fault.place, node));
     faults.map(|fault| Family::of(fault).needs()).fold(Needs::default(), Needs::union)
 }

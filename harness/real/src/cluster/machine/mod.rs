@@ -23,7 +23,7 @@ pub mod tracing;
 use super::preflight;
 use crate::error::{Error, Result};
 use aftermath_core::cluster::ClusterSpec;
-use aftermath_core::workload::WorkloadPlan;
+use aftermath_core::workload::LoadPlan;
 use lack::Lack;
 use std::path::Path;
 
@@ -53,7 +53,7 @@ impl MissingFiles {
 }
 
 /// Checks this machine for a run.
-pub fn check(spec: &ClusterSpec, plan: &WorkloadPlan, files: &MissingFiles) -> Result<()> {
+pub fn check(spec: &ClusterSpec, plan: &LoadPlan, files: &MissingFiles) -> Result<()> {
     let of_tracing = if spec.deterministic { tracing::lack()? } else { None };
     let lacks = Lacks { of_namespaces: namespaces::lack()?, of_tracing, of_files: files.0.clone() };
     match lacks.message("this scenario", || preflight::fits_real_time(spec, plan)) {

@@ -8,7 +8,7 @@
 use super::{absence, load, outage, reads, replicas};
 use crate::cluster::faults::Family;
 use crate::cluster::node::setup::await_ready;
-use crate::cluster::run::Run;
+use crate::cluster::run::{Progress, Run};
 use crate::cluster::threads::{poll_until, sleep_until};
 use crate::error::Result;
 use aftermath_core::cluster::FinalRead;
@@ -84,7 +84,7 @@ fn drain(run: &Run, mut settled_ns: u64) -> Result<bool> {
         replicas::compare(run, first, &other_readers(run, first), deadline)?;
     }
     // That no duplicate was read means something only if the client could have shown one.
-    if run.plan.workload.model.stores_values() && !run.plan.workload.idempotent {
+    if run.plan.workload().model.stores_values() && !run.plan.workload().idempotent {
         let shows = reads::shows_duplicates(run, first)?;
         run.recorded.lock().hides_duplicates = shows != Some(true);
     }
@@ -139,8 +139,9 @@ fn write_and_read(run: &Run, start_ns: u64) -> Result<Reached> {
     let mut reader = None;
     loop {
         let step = {
-            let workload = &mut *run.workload.lock();
-            phase.next(run.now_ns(), client as u64, &mut workload.generator, &workload.history)
+            let Progress { generator, history } = &mut *run.workload.lock();
+            let generator = generator.as_mut().expect("only a workload has a final phase");
+            phase.next(run.now_ns(), client as u64, generator, history)
         };
         match step {
             Step::Call(call) => {
@@ -149,7 +150,7 @@ fn write_and_read(run: &Run, start_ns: u64) -> Result<Reached> {
                 if !operation.is_ok() {
                     errors += 1;
                     client = choose_client(run, errors);
-                } else if !run.plan.workload.model.is_write(&operation.call.f) {
+                } else if !run.plan.workload().model.is_write(&operation.call.f) {
                     reader = Some(client);
                 }
             }

@@ -11,7 +11,7 @@ use std::time::{Duration, Instant};
 
 /// Issues one client's operations, at the pace of the workload, until the load is over.
 pub fn drive(run: &Run, client: usize) -> Result<()> {
-    let data_type = DataType::of(run.plan.workload.model);
+    let data_type = DataType::of(run.plan.workload().model);
     let mut pace = Pace::new(&run.spec, &run.plan, client);
     loop {
         sleep_until(run.instant(pace.due_ns()));
@@ -23,7 +23,7 @@ pub fn drive(run: &Run, client: usize) -> Result<()> {
             pace.advance(started_ns..started_ns, false);
             continue;
         }
-        let call = run.workload.lock().generator.next(client as u64);
+        let call = run.workload.lock().generator().next(client as u64);
         let (operation, _) = perform(run, client, call)?;
         let was_served = operation.is_ok() || data_type.may_be_mismatch(&operation);
         pace.advance(started_ns..run.now_ns(), was_served);
@@ -33,7 +33,7 @@ pub fn drive(run: &Run, client: usize) -> Result<()> {
 /// Notes the bursts that the load did not reach.
 pub fn note_late_bursts(run: &Run) {
     let end_ns = run.recorded.lock().load_end_ns;
-    for burst in run.plan.workload.bursts.iter().filter(|burst| burst.at_ns >= end_ns) {
+    for burst in run.plan.workload().bursts.iter().filter(|burst| burst.at_ns >= end_ns) {
         let at_s = burst.at_ns as f64 / 1e9;
         run.note(format!(
             "the load ended before the burst at {at_s:.3} s; raise `workload.length`"
@@ -72,7 +72,7 @@ pub fn perform_aside(run: &Run, client: usize, call: Call) -> Result<(Operation,
 /// Adds an operation to the history, which is kept in the order of invocation.
 pub fn record(run: &Run, operation: Operation) {
     let mut workload = run.workload.lock();
-    workload.generator.observe(&operation);
+    workload.generator().observe(&operation);
     let position =
         workload.history.partition_point(|other| other.invoked_ns <= operation.invoked_ns);
     workload.history.insert(position, operation);

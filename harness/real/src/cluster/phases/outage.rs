@@ -119,13 +119,13 @@ fn write_with_new_clients(run: &Run, until: Instant) -> Result<bool> {
 /// Makes one write, and returns whether it has succeeded.
 fn write(run: &Run, client: usize) -> Result<bool> {
     // A healthy bank rejects a transfer from an empty account, so the generator needs the balances.
-    if run.plan.workload.model == Model::Bank {
-        let reads = run.workload.lock().generator.final_calls();
+    if run.plan.workload().model == Model::Bank {
+        let reads = run.workload.lock().generator().final_calls();
         for call in reads {
             load::perform(run, client, call)?;
         }
     }
-    let call = run.workload.lock().generator.recovery_write(client as u64);
+    let call = run.workload.lock().generator().recovery_write(client as u64);
     let (operation, _) = load::perform(run, client, call)?;
     Ok(operation.is_ok())
 }

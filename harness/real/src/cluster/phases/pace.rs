@@ -18,7 +18,7 @@ use aftermath_core::cluster::ClusterSpec;
 use aftermath_core::faults::Effect;
 use aftermath_core::hosts::HostAt;
 use aftermath_core::seed::Seed;
-use aftermath_core::workload::{Burst, OVERLAP_PPM, WorkloadPlan};
+use aftermath_core::workload::{Burst, LoadPlan, OVERLAP_PPM};
 use std::ops::Range;
 
 const SECOND_NS: u64 = 1_000_000_000;
@@ -44,15 +44,15 @@ pub struct Pace {
 }
 
 impl Pace {
-    pub fn new(spec: &ClusterSpec, plan: &WorkloadPlan, client: usize) -> Pace {
+    pub fn new(spec: &ClusterSpec, plan: &LoadPlan, client: usize) -> Pace {
         let client = client as u64;
-        let period_ns = SECOND_NS / u64::from(plan.workload.rate_per_s.max(1));
+        let period_ns = SECOND_NS / u64::from(plan.workload().rate_per_s.max(1));
         let turn_ns = period_ns * client / u64::from(spec.client.count);
         let mut pace = Pace {
             client,
             period_ns,
             overlaps: Overlaps::new(spec, plan, period_ns),
-            bursts: plan.workload.bursts.clone(),
+            bursts: plan.workload().bursts.clone(),
             turn_ns,
             due_ns: turn_ns,
             burst: None,
@@ -129,9 +129,9 @@ struct Overlaps {
 impl Overlaps {
     /// Unless the scenario sets `workload.overlap`, overlaps leave alone what depends on an even pace:
     /// real time, the numbering of steps, and the downtime during a fault.
-    fn new(spec: &ClusterSpec, plan: &WorkloadPlan, period_ns: u64) -> Overlaps {
+    fn new(spec: &ClusterSpec, plan: &LoadPlan, period_ns: u64) -> Overlaps {
         let clients = u64::from(spec.client.count);
-        let written_ppm = plan.workload.overlap_ppm;
+        let written_ppm = plan.workload().overlap_ppm;
         let default_ppm = if spec.deterministic && !plan.follows_steps { OVERLAP_PPM } else { 0 };
         Overlaps {
             seed: Seed(plan.seed),
@@ -164,7 +164,7 @@ impl Overlaps {
 
 /// The times for which faults are planned. A preemption is left out, because it is there to widen the
 /// races between operations.
-fn times_of_faults(plan: &WorkloadPlan) -> Vec<Range<u64>> {
+fn times_of_faults(plan: &LoadPlan) -> Vec<Range<u64>> {
     let mut times = Vec::new();
     let mut start_ns: u64 = 0;
     for fault in &plan.faults {

@@ -29,7 +29,7 @@ pub fn final_call() -> Call {
 
 /// The values that a final read has returned, without what surrounds them, such as their offsets.
 pub fn written<'r>(run: &Run, read: &'r Operation) -> Vec<&'r Value> {
-    read.result().into_iter().flat_map(|all| run.plan.workload.model.values(all)).collect()
+    read.result().into_iter().flat_map(|all| run.plan.workload().model.values(all)).collect()
 }
 
 pub fn error(operation: &Operation) -> &str {
@@ -59,7 +59,7 @@ pub fn repeat(
 /// Reads with all clients before the first write. Each run writes the same values, so those of an
 /// earlier one would hide a loss.
 pub fn check_empty(run: &Run) -> Result<()> {
-    if !run.plan.workload.model.has_final() || run.spec.client.final_read == FinalRead::One {
+    if !run.plan.workload().model.has_final() || run.spec.client.final_read == FinalRead::One {
         return Ok(());
     }
     let deadline = Instant::now() + FIRST_READ_WITHIN;
@@ -72,7 +72,7 @@ pub fn check_empty(run: &Run) -> Result<()> {
     let reads = reads.into_iter().collect::<Result<Vec<_>, _>>()?;
     let (served, failed): (Vec<_>, Vec<_>) = reads.iter().partition(|read| read.is_ok());
     run.first_reads.lock().extend(reads.iter().map(|read| (read.client as usize, read.is_ok())));
-    let data_type = DataType::of(run.plan.workload.model);
+    let data_type = DataType::of(run.plan.workload().model);
     if let Some(read) = served.iter().find(|read| data_type.finds_a_write(read)) {
         return Err(Error::Setup(format!(
             "the store had values before the load, which would hide a loss: {} got {read}; keep the \
@@ -98,7 +98,7 @@ fn shows_within(run: &Run) -> Duration {
 fn write_new(run: &Run, client: usize, times: usize) -> Result<(Value, bool)> {
     let mut values_left = VALUES_TRIED;
     let (call, mut is_acknowledged) = loop {
-        let call = run.workload.lock().generator.next_write(client as u64);
+        let call = run.workload.lock().generator().next_write(client as u64);
         let (write, _) = perform_aside(run, client, call.clone())?;
         values_left -= 1;
         if !write.is_fail() || values_left == 0 {
@@ -114,7 +114,7 @@ fn write_new(run: &Run, client: usize, times: usize) -> Result<(Value, bool)> {
 /// Whether a value that is written twice is read twice; `None` if the writes or the reads failed.
 /// It leaves only this client running.
 pub fn shows_duplicates(run: &Run, client: usize) -> Result<Option<bool>> {
-    let consumes = DataType::of(run.plan.workload.model).final_read_consumes();
+    let consumes = DataType::of(run.plan.workload().model).final_read_consumes();
     let others = run.clients.iter().enumerate().filter(|(other, _)| *other != client);
     in_parallel(others, |(_, slot)| slot.client.lock().stop());
     // A third write shows when the first two have arrived.

@@ -34,7 +34,7 @@ const LAST_ROUNDS: usize = 3;
 /// Makes the final reads of `others`. `first` is the client that has already made its own.
 pub fn compare(run: &Run, first: usize, others: &[usize], deadline: Instant) -> Result<()> {
     let deadline = deadline.max(Instant::now() + Duration::from_nanos(run.plan.drain_ns / 3));
-    match DataType::of(run.plan.workload.model).replicas {
+    match DataType::of(run.plan.workload().model).replicas {
         _ if others.is_empty() => Ok(()),
         Replicas::Converge | Replicas::CatchUp => converge(run, first, others, deadline),
         Replicas::ReadOnce => {
@@ -124,7 +124,7 @@ fn read_all(run: &Run, client: usize, calls: &[Call], deadline: Instant) -> Resu
 
 /// Lets a client read until it has no more work pending than is known to be stuck.
 fn read_once(run: &Run, client: usize, deadline: Instant) -> Result<()> {
-    let calls = run.workload.lock().generator.final_calls();
+    let calls = run.workload.lock().generator().final_calls();
     let stuck = run.recorded.lock().stuck;
     let mut pause = FIRST_PAUSE;
     let mut pending = read_all(run, client, &calls, deadline)?;
@@ -140,7 +140,7 @@ fn read_once(run: &Run, client: usize, deadline: Instant) -> Result<()> {
 }
 
 fn has_all_writes(run: &Run) -> bool {
-    is_complete(run.plan.workload.model, &run.workload.lock().history)
+    is_complete(run.plan.workload().model, &run.workload.lock().history)
 }
 
 /// The last final reads of each client.
@@ -168,8 +168,8 @@ impl<'r> Readers<'r> {
     /// Starts with the reads that `first` has made; `None` if one of them has never succeeded.
     fn new(run: &'r Run, first: usize) -> Option<Readers<'r>> {
         let stuck = run.recorded.lock().stuck;
-        let workload = run.workload.lock();
-        let calls = workload.generator.final_calls();
+        let mut workload = run.workload.lock();
+        let calls = workload.generator().final_calls();
         let last_read =
             |call: &Call| workload.history.iter().rfind(|read| read.is_ok() && read.call == *call);
         let reads = calls.iter().map(|call| last_read(call).cloned()).collect::<Option<_>>()?;
@@ -189,7 +189,7 @@ impl<'r> Readers<'r> {
     /// Makes one round of reads. A client whose read fails keeps those of its last whole round.
     fn read(&mut self, clients: &[usize]) -> Result<()> {
         let run = self.run;
-        let model = run.plan.workload.model;
+        let model = run.plan.workload().model;
         let records_all = DataType::of(model).replicas == Replicas::CatchUp;
         let mut round: BTreeMap<usize, (Vec<Operation>, u64)> =
             clients.iter().map(|client| (*client, Default::default())).collect();

@@ -106,7 +106,7 @@ impl Schedule {
                 sleep_until(run.instant(earliest_ns) - WARM_UP);
                 threads.push(scope.spawn(move || (self.run_or_abort(group), run.now_ns())));
             }
-            sleep_until(run.instant(run.plan.workload.length_ns));
+            sleep_until(run.instant(run.plan.times().length_ns));
             let mut last_end_ns = None;
             for thread in threads {
                 let (unhealed, end_ns) = thread.join().expect("a panic ends the process");
@@ -229,10 +229,10 @@ fn heal(group: Vec<Active>) -> Result<()> {
 /// `workload.after` beyond the last fault. Then it stops the clients. A step that has not come by then starts no fault.
 fn end_load(schedule: &Schedule, timed_end_ns: Option<u64>) {
     let run = schedule.run;
-    let workload = &run.plan.workload;
-    let after_ns = timed_end_ns.map_or(0, |end_ns| end_ns + workload.after_ns);
+    let times = run.plan.times();
+    let after_ns = timed_end_ns.map_or(0, |end_ns| end_ns + times.after_ns);
     let windows_ns = run.plan.faults.iter().filter_map(window_end_ns).max().unwrap_or(0);
-    sleep_until(run.instant(workload.length_ns.max(after_ns).max(windows_ns)));
+    sleep_until(run.instant(times.length_ns.max(after_ns).max(windows_ns)));
     if watches_points(&run.spec, &run.plan) {
         outlast_chains(schedule);
     }
@@ -252,12 +252,12 @@ fn window_end_ns(fault: &HostFault) -> Option<u64> {
 fn outlast_chains(schedule: &Schedule) {
     let run = schedule.run;
     let begun = Instant::now();
-    let after = Duration::from_nanos(run.plan.workload.after_ns);
+    let after = Duration::from_nanos(run.plan.times().after_ns);
     loop {
         let chains = schedule.finished_chains.load(Ordering::SeqCst);
         if chains > 0 {
             let last_ns = run.recorded.lock().faults.iter().map(|fault| fault.until).max();
-            sleep_until(run.instant(last_ns.unwrap_or(0) + run.plan.workload.after_ns));
+            sleep_until(run.instant(last_ns.unwrap_or(0) + run.plan.times().after_ns));
         }
         if Order::EndLoad(chains).give() == 1 {
             return;

@@ -42,7 +42,7 @@ enum EarlierWrites {
 }
 
 pub fn self_test(run: &Run) -> Result<()> {
-    let model = run.plan.workload.model;
+    let model = run.plan.workload().model;
     // This client has made the write that ended the warm-up, so it is known to work.
     let client = run.workload.lock().history.last().map_or(0, |write| write.client as usize);
     if model.stores_values() {
@@ -93,10 +93,10 @@ fn check_duplicates_show(run: &Run, client: usize) -> Result<()> {
 
 /// Starts a new history with the writes that the cluster is about to lose.
 fn write_values(run: &Run, client: usize) -> Result<()> {
-    let model = run.plan.workload.model;
+    let model = run.plan.workload().model;
     run.workload.lock().history.clear();
     for _ in 0..WRITES {
-        let call = run.workload.lock().generator.next_write(client as u64);
+        let call = run.workload.lock().generator().next_write(client as u64);
         load::perform(run, client, call)?;
     }
     // A job queue needs time to run them. Reading a queue would consume them.
@@ -189,7 +189,7 @@ fn kept(run: &Run, read: &check::Operation) -> usize {
 fn count_successes(run: &Run, client: usize) -> Result<usize> {
     let mut successes = 0;
     for _ in 0..ATTEMPTS {
-        let call = run.workload.lock().generator.recovery_write(client as u64);
+        let call = run.workload.lock().generator().recovery_write(client as u64);
         let (write, _) = perform_aside(run, client, call)?;
         successes += usize::from(write.is_ok());
     }
@@ -222,7 +222,7 @@ fn read_after_dropped_syncs(run: &Run) -> Result<EarlierWrites> {
         return Ok(EarlierWrites::Unreadable("no write was acknowledged".into()));
     }
     // A store of keys or of a sum has no list of the writes, so its reads are compared instead.
-    let stores_values = run.plan.workload.model.stores_values();
+    let stores_values = run.plan.workload().model.stores_values();
     let before = if stores_values { Ok(Vec::new()) } else { read_state(run, client)? };
 
     in_parallel(&run.nodes, |node| (node.hold(), node.power_off()));
@@ -254,7 +254,7 @@ fn read_after_dropped_syncs(run: &Run) -> Result<EarlierWrites> {
 /// The results of all final reads, or the error of one that keeps failing.
 fn read_state(run: &Run, client: usize) -> Result<Result<Vec<Value>, String>> {
     let deadline = Instant::now() + run.ready_within();
-    let calls = run.workload.lock().generator.final_calls();
+    let calls = run.workload.lock().generator().final_calls();
     let mut results = Vec::new();
     for call in calls {
         let read = reads::repeat(run, (client, &call), deadline, |read, _| read.is_ok())?;
@@ -269,15 +269,15 @@ fn read_state(run: &Run, client: usize) -> Result<Result<Vec<Value>, String>> {
 /// Reads from a cluster that has just started again. Returns what became of the writes in the
 /// history.
 fn read_earlier_writes(run: &Run) -> Result<EarlierWrites> {
-    let model = run.plan.workload.model;
+    let model = run.plan.workload().model;
     let deadline = Instant::now() + run.ready_within();
     // A table or a topic may exist only after a write.
     let client = finish::choose_client(run, 0);
-    let write = run.workload.lock().generator.recovery_write(client as u64);
+    let write = run.workload.lock().generator().recovery_write(client as u64);
     reads::repeat(run, (client, &write), deadline, |write, _| write.is_ok())?;
     let (mut history, calls) = {
-        let workload = run.workload.lock();
-        (workload.history.clone(), workload.generator.final_calls())
+        let mut workload = run.workload.lock();
+        (workload.history.clone(), workload.generator().final_calls())
     };
     for call in calls {
         let read = reads::repeat(run, (client, &call), deadline, |read, _| read.is_ok())?;

@@ -240,7 +240,7 @@ fn warm_up(run: &Run) -> Result<()> {
     let mut timeouts = 0;
     for client in (0..run.clients.len()).cycle().skip(first) {
         let begun = Instant::now();
-        let call = run.workload.lock().generator.next_write(client as u64);
+        let call = run.workload.lock().generator().next_write(client as u64);
         let (operation, _) = load::perform(run, client, call)?;
         let (what, error) = match &operation.outcome {
             Outcome::Ok(_) => break,

@@ -3,7 +3,7 @@
 
 use aftermath_core::cluster::{ClusterSpec, Control};
 use aftermath_core::start::StartCost;
-use aftermath_core::workload::{Recorded, WorkloadPlan};
+use aftermath_core::workload::{LoadPlan, Recorded};
 use serde::{Deserialize, Serialize};
 use std::io::{BufWriter, Write};
 use std::path::Path;
@@ -20,7 +20,7 @@ const RESPONSE: &str = "response.json";
 pub enum Request {
     /// Only try whether this machine allows the namespaces.
     Probe,
-    Run(Box<ClusterSpec>, Box<WorkloadPlan>, Purpose),
+    Run(Box<ClusterSpec>, Box<LoadPlan>, Purpose),
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]

@@ -46,7 +46,7 @@ use aftermath_core::dependencies::of_command;
 use aftermath_core::hosts::RunError;
 use aftermath_core::oversight;
 use aftermath_core::start::StartCost;
-use aftermath_core::workload::{Recorded, WorkloadPlan};
+use aftermath_core::workload::{LoadPlan, Recorded, Traffic};
 use exchange::{Purpose, Request, Response};
 use nix::sched::CloneFlags;
 use nix::sys::resource::{Resource, getrlimit, setrlimit};
@@ -90,7 +90,7 @@ pub fn probe() -> Result<()> {
 }
 
 /// Makes one run.
-pub fn run(spec: &ClusterSpec, plan: &WorkloadPlan) -> Result<Recorded> {
+pub fn run(spec: &ClusterSpec, plan: &LoadPlan) -> Result<Recorded> {
     let begun = Instant::now();
     let response = respond(spec, plan, Purpose::Workload);
     if !oversight::are_runs_abandoned() {
@@ -107,7 +107,7 @@ pub fn run(spec: &ClusterSpec, plan: &WorkloadPlan) -> Result<Recorded> {
 /// cost of that start, or why it could not be recorded or replayed.
 pub fn run_with_start(
     spec: &ClusterSpec,
-    plan: &WorkloadPlan,
+    plan: &LoadPlan,
     (request, file): (StartRequest, &File),
 ) -> Result<(Recorded, Result<StartCost, String>)> {
     let run = Request::Run(Box::new(spec.clone()), Box::new(plan.clone()), Purpose::Workload);
@@ -126,7 +126,7 @@ pub fn run_with_start(
 }
 
 /// Starts the cluster, and runs the controls on it.
-pub fn self_test(spec: &ClusterSpec, plan: &WorkloadPlan) -> Result<Vec<Control>, RunError> {
+pub fn self_test(spec: &ClusterSpec, plan: &LoadPlan) -> Result<Vec<Control>, RunError> {
     let Response { recorded, controls, .. } = respond(spec, plan, Purpose::SelfTest)?;
     match recorded.impossible {
         Some(why) if controls.is_empty() => Err(why.into()),
@@ -139,11 +139,7 @@ pub fn self_test(spec: &ClusterSpec, plan: &WorkloadPlan) -> Result<Vec<Control>
 }
 
 /// Makes one run, and returns all that its controller has written.
-pub(super) fn respond(
-    spec: &ClusterSpec,
-    plan: &WorkloadPlan,
-    purpose: Purpose,
-) -> Result<Response> {
+pub(super) fn respond(spec: &ClusterSpec, plan: &LoadPlan, purpose: Purpose) -> Result<Response> {
     let guard = launch(&Request::Run(Box::new(spec.clone()), Box::new(plan.clone()), purpose))?;
     oversight::count_ended_run();
     dependencies::add_files(guard.folder());
@@ -158,7 +154,7 @@ fn read_response(guard: &Guard) -> Result<Response> {
 /// Makes a run that has one more file in its folder, and returns the guard of that folder.
 pub(super) fn run_with_file(
     spec: &ClusterSpec,
-    plan: &WorkloadPlan,
+    plan: &LoadPlan,
     (name, contents): (&str, &[u8]),
 ) -> Option<Guard> {
     let request = Request::Run(Box::new(spec.clone()), Box::new(plan.clone()), Purpose::Workload);
@@ -197,7 +193,7 @@ fn fill_folder(guard: Guard, request: &Request) -> Result<Guard> {
             listing::request(guard.folder()).map_err(cannot_start)?;
         }
         images::link(spec, guard.folder()).map_err(cannot_start)?;
-        let tests_start = plan.application.as_ref().is_some_and(|it| it.has_fault_from_start);
+        let tests_start = plan.application().is_some_and(|it| it.has_fault_from_start);
         if makes_snapshot {
             snapshot::provide_databases(spec, guard.folder(), |alone| {
                 let made = launch_maker(alone, plan, Purpose::Snapshot { has_programs: false })?;
@@ -212,7 +208,7 @@ fn fill_folder(guard: Guard, request: &Request) -> Result<Guard> {
 }
 
 /// Makes the first start with the programs or, if a snapshot cannot keep their results, without.
-fn make_snapshot(maker: &ClusterSpec, plan: &WorkloadPlan) -> io::Result<Guard> {
+fn make_snapshot(maker: &ClusterSpec, plan: &LoadPlan) -> io::Result<Guard> {
     let first = launch_maker(maker, plan, Purpose::Snapshot { has_programs: true });
     let files = first.as_ref().ok().and_then(|made| listing::read(made.folder()));
     // A task that resets a file in `pass_through` must do so before every run.
@@ -273,7 +269,7 @@ fn launch_in(guard: Guard, request: &Request) -> Result<Guard> {
 
 /// Copies the prepared data of each node into the folder of a run. A node that gets none makes its
 /// own, and then shows in its log why that fails.
-fn provide_data(spec: &ClusterSpec, plan: &WorkloadPlan, folder: &Path) -> Result<()> {
+fn provide_data(spec: &ClusterSpec, plan: &LoadPlan, folder: &Path) -> Result<()> {
     for (node, role) in spec.nodes() {
         let copy = folder.join(layout::prepared(&node));
         // The snapshot has brought it.
@@ -296,7 +292,7 @@ fn provide_data(spec: &ClusterSpec, plan: &WorkloadPlan, folder: &Path) -> Resul
 }
 
 /// Runs the cluster that makes prepared data, and copies the folder of its node to `target`.
-fn make_data(maker: &ClusterSpec, plan: &WorkloadPlan, target: &Path) -> io::Result<()> {
+fn make_data(maker: &ClusterSpec, plan: &LoadPlan, target: &Path) -> io::Result<()> {
     let guard = launch_maker(maker, plan, Purpose::PrepareData)?;
     let recorded = result_of_maker(&guard)?;
     prepared::copy_folder(&guard.folder().join(layout::outside(&recorded.nodes[0])), target)
@@ -304,14 +300,17 @@ fn make_data(maker: &ClusterSpec, plan: &WorkloadPlan, target: &Path) -> io::Res
 
 /// Makes a run whose files later runs start with. The seed is fixed, so that the files are the same
 /// whichever run has needed them first.
-fn launch_maker(maker: &ClusterSpec, plan: &WorkloadPlan, purpose: Purpose) -> io::Result<Guard> {
-    let plan = WorkloadPlan {
+fn launch_maker(maker: &ClusterSpec, plan: &LoadPlan, purpose: Purpose) -> io::Result<Guard> {
+    let plan = LoadPlan {
         seed: if matches!(purpose, Purpose::Snapshot { .. }) { SNAPSHOT_SEED } else { 0 },
         faults: Vec::new(),
         follows_steps: false,
         observes_points: false,
         charging: Default::default(),
-        application: None,
+        traffic: match &plan.traffic {
+            Traffic::Application(_) => Traffic::Application(Default::default()),
+            workload @ Traffic::Workload(_) => workload.clone(),
+        },
         ..plan.clone()
     };
     let request = Request::Run(Box::new(maker.clone()), Box::new(plan), purpose);

@@ -12,7 +12,7 @@ use crate::os::identity::Identity;
 use crate::os::process::Process;
 use aftermath_core::cluster::ClusterSpec;
 use aftermath_core::stopped::{StopOutcome, StoppedCluster, StoppedHost, StoppedProcess};
-use aftermath_core::workload::WorkloadPlan;
+use aftermath_core::workload::LoadPlan;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::os::unix::fs::MetadataExt;
@@ -72,7 +72,7 @@ impl Drop for Sandbox {
 }
 
 /// Makes a run until `at_ns` on the clock of its plan.
-pub fn run_until(spec: &ClusterSpec, plan: &WorkloadPlan, at_ns: u64) -> Result<StopOutcome> {
+pub fn run_until(spec: &ClusterSpec, plan: &LoadPlan, at_ns: u64) -> Result<StopOutcome> {
     let failed = |error| Error::Harness(format!("cannot stop the run: {error}"));
     let request = Request::Run(Box::new(spec.clone()), Box::new(plan.clone()), Purpose::Workload);
     let mut guard = prepare_folder(&request)?;

@@ -16,7 +16,7 @@ use super::stacks::{ANSWER_FILE, Dump, Moment, REQUEST_FILE, StackAnswer, StackR
 use aftermath_core::cluster::ClusterSpec;
 use aftermath_core::points::Side;
 use aftermath_core::source_lines::{SourceLine, WantedCall};
-use aftermath_core::workload::WorkloadPlan;
+use aftermath_core::workload::LoadPlan;
 use project::Project;
 
 /// Each dump ends a Go program, so it needs up to three runs for a call.
@@ -32,7 +32,7 @@ struct Search<'a> {
     known: StackAnswer,
 }
 
-pub fn find(spec: &ClusterSpec, plan: &WorkloadPlan, calls: &[WantedCall]) -> Vec<Lines> {
+pub fn find(spec: &ClusterSpec, plan: &LoadPlan, calls: &[WantedCall]) -> Vec<Lines> {
     // A hook's work must not take time.
     let spec = &ClusterSpec { computing: None, ..spec.clone() };
     let mut search = Search { calls, project: Project::of(spec), known: StackAnswer::default() };
@@ -49,7 +49,7 @@ pub fn find(spec: &ClusterSpec, plan: &WorkloadPlan, calls: &[WantedCall]) -> Ve
     (0..calls.len()).map(lines_of).collect()
 }
 
-fn ask(spec: &ClusterSpec, plan: &WorkloadPlan, request: &StackRequest) -> Option<StackAnswer> {
+fn ask(spec: &ClusterSpec, plan: &LoadPlan, request: &StackRequest) -> Option<StackAnswer> {
     let run =
         sandbox::run_with_file(spec, plan, (REQUEST_FILE, &serde_json::to_vec(request).ok()?))?;
     serde_json::from_slice(&std::fs::read(run.folder().join(ANSWER_FILE)).ok()?).ok()

@@ -10,7 +10,7 @@ use aftermath_core::faults::{ClusterEffect, Effect};
 use aftermath_core::hosts::{HostFault, HostPlace};
 use aftermath_core::points::Side;
 use aftermath_core::seed::Seed;
-use aftermath_core::workload::WorkloadPlan;
+use aftermath_core::workload::LoadPlan;
 use aftermath_lockstep::{Answer, Delay, Event, Host, StallOrder, Unsent};
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::Ipv4Addr;
@@ -62,7 +62,7 @@ pub struct Sent {
 
 impl Delays {
     /// `hosts` has the nodes of the cluster, and then its clients.
-    pub fn new(spec: &ClusterSpec, plan: &WorkloadPlan, hosts: &[Host]) -> Delays {
+    pub fn new(spec: &ClusterSpec, plan: &LoadPlan, hosts: &[Host]) -> Delays {
         Delays {
             seed: Seed(plan.seed),
             planned: plan.faults.clone(),

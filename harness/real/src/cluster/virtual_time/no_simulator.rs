@@ -2,7 +2,7 @@
 
 use aftermath_core::cluster::ClusterSpec;
 use aftermath_core::faults::LinkEffect;
-use aftermath_core::workload::WorkloadPlan;
+use aftermath_core::workload::LoadPlan;
 use std::io;
 use std::process::Command;
 
@@ -19,7 +19,7 @@ pub fn refused_calls() -> io::Result<Vec<(&'static str, i32)>> {
 pub fn run(
     _: &mut Command,
     _: &ClusterSpec,
-    _: &WorkloadPlan,
+    _: &LoadPlan,
     _: Vec<Option<LinkEffect>>,
     _: &[String],
     _: i64,

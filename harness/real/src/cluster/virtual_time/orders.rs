@@ -3,7 +3,7 @@
 use crate::cluster::host::protocol::Trace;
 use aftermath_core::cluster::ClusterSpec;
 use aftermath_core::faults::Effect;
-use aftermath_core::workload::WorkloadPlan;
+use aftermath_core::workload::LoadPlan;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 use std::path::PathBuf;
@@ -85,7 +85,7 @@ pub enum Order {
 
 /// Whether the simulator looks at the points of every run with this plan, and so must be told when
 /// its load ends. A run with timed crashes needs them to tell what the nodes were doing.
-pub fn watches_points(spec: &ClusterSpec, plan: &WorkloadPlan) -> bool {
+pub fn watches_points(spec: &ClusterSpec, plan: &LoadPlan) -> bool {
     let mut effects = plan.faults.iter().map(|fault| fault.settings.effect());
     let has_crash = effects.any(|effect| matches!(effect, Effect::Crash { .. }));
     spec.deterministic && (plan.follows_steps || has_crash)

@@ -22,7 +22,7 @@ use aftermath_core::cluster::ClusterSpec;
 use aftermath_core::dependencies::MachineChange;
 use aftermath_core::faults::LinkEffect;
 use aftermath_core::finding::Access;
-use aftermath_core::workload::WorkloadPlan;
+use aftermath_core::workload::LoadPlan;
 use aftermath_interpose::trace::{Begun, Cut, Edit, SyncCall};
 use aftermath_lockstep::{
     Answer, Delay, Ending, Event, Host, HostProcess, Inspector, Network, Reaction, StallOrder,
@@ -46,7 +46,7 @@ const HINT: &str = "a sweep cannot do without virtual time, but `aftermath run` 
 pub fn run(
     controller: &mut Command,
     spec: &ClusterSpec,
-    plan: &WorkloadPlan,
+    plan: &LoadPlan,
     link_effects: Vec<Option<LinkEffect>>,
     with_copies: &[String],
     makes_snapshot: bool,

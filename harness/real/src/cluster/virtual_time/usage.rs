@@ -4,10 +4,10 @@
 use aftermath_core::cluster::ClusterSpec;
 use aftermath_core::computing::{Charging, Sample, Usage};
 use aftermath_core::servers::Protocol;
-use aftermath_core::workload::WorkloadPlan;
+use aftermath_core::workload::LoadPlan;
 use aftermath_lockstep::Metering;
 
-pub fn metering(spec: &ClusterSpec, plan: &WorkloadPlan) -> Metering {
+pub fn metering(spec: &ClusterSpec, plan: &LoadPlan) -> Metering {
     // A stand-in is aftermath's own.
     let is_tested = |node: &str| {
         !spec.server_at(node).and_then(|server| server.protocol).is_some_and(Protocol::is_stand_in)

@@ -4,7 +4,7 @@ use aftermath_core::Registry;
 use aftermath_core::check::{Model, Rules};
 use aftermath_core::cluster::{ClientSpec, ClusterSpec, FinalRead, Role};
 use aftermath_core::hosts::{HostAt, HostFault, HostPlace, Hosts, Request, RunError};
-use aftermath_core::workload::{Recorded, Workload, WorkloadPlan};
+use aftermath_core::workload::{LoadPlan, Recorded, Traffic, Workload};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -31,7 +31,7 @@ fails() { ! "$@"; }
 
 pub struct Fixture {
     pub spec: ClusterSpec,
-    pub plan: WorkloadPlan,
+    pub plan: LoadPlan,
 }
 
 impl Fixture {
@@ -85,14 +85,13 @@ impl Fixture {
             overlap_ppm: None,
             bursts: Vec::new(),
         };
-        let plan = WorkloadPlan {
+        let plan = LoadPlan {
             follows_steps: false,
             observes_points: false,
             charging: Default::default(),
-            application: None,
             variant: String::new(),
             seed: 1,
-            workload,
+            traffic: Traffic::Workload(workload),
             start_ns: 0,
             latency_ns: 0,
             faults: Vec::new(),
@@ -101,6 +100,11 @@ impl Fixture {
             default_drain: true,
         };
         Fixture { spec, plan }
+    }
+
+    pub fn workload(&mut self) -> &mut Workload {
+        let Traffic::Workload(workload) = &mut self.plan.traffic else { unreachable!() };
+        workload
     }
 
     pub fn role(&mut self) -> &mut Role {
@@ -136,7 +140,7 @@ impl Fixture {
     }
 
     pub fn check(&self) -> Result<(), RunError> {
-        self.backend().check(&Request::Workload(self.plan.clone()))
+        self.backend().check(&Request::Load(self.plan.clone()))
     }
 
     /// A run that reaches its end.

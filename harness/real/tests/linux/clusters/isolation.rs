@@ -81,7 +81,7 @@ pub fn main() -> ! {
     // The nodes do not inherit it, and the test finds processes by it.
     let temporary = std::env::temp_dir().display().to_string();
     fixture.spec.vars.insert("TMPDIR".into(), temporary);
-    fixture.plan.workload.length_ns = 2000 * MS;
+    fixture.plan.set_length(2000 * MS);
     fixture.fault(json!({ "pause": {} }), node("n3"));
     fixture.fault(json!({ "machine-loss": {} }), node("n2")).for_ns = Some(200 * MS);
     fixture.fault(json!({ "clock-drift": {} }), node("n3"));

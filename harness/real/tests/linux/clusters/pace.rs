@@ -28,7 +28,7 @@ fn fixture() -> Fixture {
     role.ready = None;
     role.leads = None;
     role.setup = None;
-    fixture.plan.workload.length_ns = 20 * PERIOD_NS - MS;
+    fixture.plan.set_length(20 * PERIOD_NS - MS);
     fixture
 }
 
@@ -72,14 +72,14 @@ pub fn turns_stay_even_where_results_depend_on_them() {
     assert_eq!(overlaps(&recorded, 5..15), [0; 0]);
     assert_eq!(overlaps(&recorded, 16..20).len(), 1);
 
-    paused.plan.workload.overlap_ppm = Some(500_000);
+    paused.workload().overlap_ppm = Some(500_000);
     assert_eq!(overlaps(&paused.record(), 0..20).len(), 10);
 }
 
 pub fn a_burst_has_its_time_and_bound_and_is_no_fault() {
     let mut fixture = fixture();
-    fixture.plan.workload.overlap_ppm = Some(0);
-    fixture.plan.workload.bursts = vec![
+    fixture.workload().overlap_ppm = Some(0);
+    fixture.workload().bursts = vec![
         Burst { at_ns: 501 * MS, for_ns: 2 * MS, operations: 1_000 },
         Burst { at_ns: 201 * MS, for_ns: 200 * MS, operations: 5 },
         Burst { at_ns: 2_000 * MS, for_ns: MS, operations: 5 },

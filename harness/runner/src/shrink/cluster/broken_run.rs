@@ -7,8 +7,8 @@ use aftermath_core::cluster::{MAJORITY, MINORITY, RANDOM};
 use aftermath_core::faults::{ClusterEffect, Effect, Left};
 use aftermath_core::hosts::InjectedFault;
 use aftermath_core::seed::Seed;
-use aftermath_core::workload::{LongOutage, Recorded, WorkloadPlan};
-use aftermath_judge::plan::workload_run;
+use aftermath_core::workload::{LoadPlan, LongOutage, Recorded};
+use aftermath_judge::plan::load_run;
 use aftermath_judge::record::RunId;
 use aftermath_record::record::Record;
 use aftermath_scenario::config::{FaultAt, FaultConfig, Scenario, ServiceConfig};
@@ -61,13 +61,13 @@ impl BrokenRun {
     }
 }
 
-fn schedule(config: &ServiceConfig, plan: &WorkloadPlan, recorded: &Recorded) -> Schedule {
+fn schedule(config: &ServiceConfig, plan: &LoadPlan, recorded: &Recorded) -> Schedule {
     let mut schedule = Schedule { config: config.clone(), periods: Vec::new() };
     // A fault of several nodes is planned as one fault for each of them.
     let mut first = 0;
     for fault in &mut schedule.config.faults {
         let alone = ServiceConfig { faults: vec![fault.clone()], ..config.clone() };
-        let count = workload_run(&alone, &plan.workload, Seed(plan.seed), 0).faults.len();
+        let count = load_run(&alone, plan.traffic.clone(), Seed(plan.seed), 0).faults.len();
         let injected = recorded.faults.get(first..first + count).unwrap_or_default();
         let previous_start = schedule.periods.last().map_or(0, |period| period.start);
         schedule.periods.push(period(fault, injected, previous_start, recorded.load_end_ns));
@@ -125,7 +125,7 @@ fn draws_from_seed(fault: &FaultConfig) -> bool {
     draws_effect || targets.chain(ends).any(is_drawn)
 }
 
-fn most_down(plan: &WorkloadPlan, recorded: &Recorded) -> usize {
+fn most_down(plan: &LoadPlan, recorded: &Recorded) -> usize {
     let mut outages = Vec::new();
     for (planned, injected) in plan.faults.iter().zip(&recorded.faults) {
         if let Effect::Crash { .. } | Effect::Terminate { .. } | Effect::Pause { .. } =

@@ -3,7 +3,8 @@
 
 use aftermath_core::cluster::ClusterSpec;
 use aftermath_core::workload::Burst;
-use aftermath_scenario::config::{FaultAt, FaultConfig, LoadTimes, ServiceConfig};
+use aftermath_core::workload::LoadTimes;
+use aftermath_scenario::config::{FaultAt, FaultConfig, ServiceConfig};
 use aftermath_scenario::values::Time;
 use aftermath_systems::protocol::{MILLISECOND, Nanos, SECOND};
 

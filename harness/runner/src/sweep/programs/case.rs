@@ -25,7 +25,7 @@ use aftermath_core::oversight;
 use aftermath_core::points::Action;
 use aftermath_core::seed::Seed;
 use aftermath_core::source_lines::{SourceLine, WantedCall};
-use aftermath_core::workload::{Recorded, WorkloadPlan};
+use aftermath_core::workload::{LoadPlan, Recorded};
 use aftermath_judge::history::shown_points;
 use aftermath_judge::plan::settled_service;
 use aftermath_judge::record::RunId;
@@ -404,7 +404,7 @@ impl<'a> CaseSweep<'a> {
             |trial: &&&SweptFault| trial.kind.interrupts() && trial.kind != SweptFaultKind::Pause;
         trials.iter().filter(restarts).for_each(|it| self.start.count_restart(&it.point.node));
         let start = self.start.of_trial(&*case.config.service.hosts, last.kind);
-        let make = |plan: &WorkloadPlan| start.make_run(plan);
+        let make = |plan: &LoadPlan| start.make_run(plan);
         let subject = self.subject(&case).made_by(&make);
         let id = self.id(stratum);
         let run = subject.run_with_history(id, folders.relative_folder(&subject, id));

@@ -10,7 +10,7 @@ use aftermath_core::dependencies;
 use aftermath_core::hosts::{Hosts, RunError};
 use aftermath_core::oversight;
 use aftermath_core::start::{StartCost, StartRecording, StartScope};
-use aftermath_core::workload::{Recorded, WorkloadPlan};
+use aftermath_core::workload::{LoadPlan, Recorded};
 use aftermath_systems::protocol::{Nanos, SECOND};
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard};
@@ -102,7 +102,7 @@ pub struct TrialStart<'a> {
 struct MadeRuns {
     count: usize,
     /// The first run with its plan, if it has skipped the start.
-    skipped: Option<(WorkloadPlan, Recorded)>,
+    skipped: Option<(LoadPlan, Recorded)>,
 }
 
 impl SharedStart {
@@ -157,7 +157,7 @@ impl SharedStart {
     fn record(
         &self,
         hosts: &dyn Hosts,
-        plan: &WorkloadPlan,
+        plan: &LoadPlan,
         scope: StartScope,
     ) -> Result<Recorded, RunError> {
         let (run, recording) = hosts.record_with_start(plan, scope);
@@ -181,7 +181,7 @@ impl SharedStart {
     fn replay(
         &self,
         hosts: &dyn Hosts,
-        plan: &WorkloadPlan,
+        plan: &LoadPlan,
         recording: &Arc<StartRecording>,
     ) -> Option<Recorded> {
         let run = hosts.record_after_start(plan, recording);
@@ -221,10 +221,10 @@ impl State {
 
 impl TrialStart<'_> {
     /// Works like [`Hosts::record`]. A trial makes a second run if the first is likely to be broken.
-    pub fn make_run(&self, plan: &WorkloadPlan) -> Result<Recorded, RunError> {
+    pub fn make_run(&self, plan: &LoadPlan) -> Result<Recorded, RunError> {
         self.made().count += 1;
-        let may_skip = self.made().count == 1
-            && plan.application.as_ref().is_some_and(|it| !it.has_fault_from_start);
+        let may_skip =
+            self.made().count == 1 && plan.application().is_some_and(|it| !it.has_fault_from_start);
         match if may_skip { self.claim_stage() } else { Stage::Off } {
             Stage::Wanted(scope) => self.shared.record(self.hosts, plan, scope),
             Stage::Ready(recording) => match self.shared.replay(self.hosts, plan, &recording) {

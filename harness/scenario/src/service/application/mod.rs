@@ -30,7 +30,7 @@ mod template;
 
 use super::entries::Entry;
 use crate::application_sections::{DESTINATIONS, SOURCES};
-use crate::config::{ClusterSource, LoadTimes};
+use crate::config::ClusterSource;
 use crate::run::Reader;
 use crate::settings::Settings;
 use crate::values::{Positive, Span};
@@ -38,6 +38,7 @@ use aftermath_core::application::{Application, MESSAGES_MAX};
 use aftermath_core::check::Model;
 use aftermath_core::claims::Claims;
 use aftermath_core::cluster::{ClusterSpec, HOSTS_MAX};
+use aftermath_core::workload::LoadTimes;
 use aftermath_systems::protocol::{MILLISECOND, Nanos, SECOND};
 use aftermath_tables::diagnostic::Problem;
 use serde_json::{Value, json};

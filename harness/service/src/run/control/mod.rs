@@ -84,7 +84,7 @@ pub(crate) fn control(
             inputs::survivor(system, plan, control.forbids_duplicates, &mocks, progress)?,
             Vec::new(),
         ),
-        Request::Workload(plan) => workload::survivor(system, &plan, control, &mocks, progress)?,
+        Request::Load(plan) => workload::survivor(system, &plan, control, &mocks, progress)?,
     };
     Ok(ControlResult { survivor, messages, hosts, shares_on_purpose })
 }

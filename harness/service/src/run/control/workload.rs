@@ -11,7 +11,7 @@ use crate::System;
 use crate::watch::Progress;
 use aftermath_core::check::{Call, LosableStore, Operation, survives_total_loss};
 use aftermath_core::hosts::HostsPlan;
-use aftermath_core::workload::{Workload, WorkloadPlan};
+use aftermath_core::workload::{LoadPlan, Workload};
 use aftermath_units::{MILLISECOND, Nanos, SECOND};
 use std::mem::ManuallyDrop;
 use std::time::Duration;
@@ -26,7 +26,7 @@ const SETTLE_MS: u64 = 200;
 /// Returns what has survived, and the messages since the loss.
 pub(super) fn survivor(
     system: System,
-    plan: &WorkloadPlan,
+    plan: &LoadPlan,
     control: ControlPlan,
     mocks: &[String],
     progress: &Progress,
@@ -58,7 +58,7 @@ pub(super) fn survivor(
     });
     let start_ms = store.start_ms;
     store.world.run_until(start_ms)?;
-    let Workload { model, keys, .. } = plan.workload;
+    let Workload { model, keys, .. } = *plan.workload();
     let survives = survives_total_loss(model, keys, control.varies_data, &mut *store);
     match store.error.take() {
         Some(error) => Err(error),

@@ -92,7 +92,7 @@ impl Run<'_> {
     fn clear_the_way(&mut self) -> Result<(), Stop> {
         for client in 0..self.clients.count() {
             let mut calls = Vec::new();
-            match self.plan.workload.model {
+            match self.plan.workload().model {
                 Model::Bank | Model::Queue => calls = self.generator.final_calls(),
                 Model::Mutex => {
                     let next = self.generator.next_write(client as u64);

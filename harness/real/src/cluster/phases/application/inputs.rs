@@ -129,7 +129,7 @@ impl Sender {
         }
         // After an overlap, the work on the other messages needs as long as it does in the load.
         if !self.delay.is_zero() {
-            sleep_until(run.instant(run.plan.workload.length_ns) + self.delay);
+            sleep_until(run.instant(run.plan.times().length_ns) + self.delay);
         }
         let [.., previous, last] = &application.messages[..] else { return Ok(()) };
         let gap = Duration::from_nanos(last.due_ns - previous.due_ns);
@@ -157,7 +157,7 @@ impl Sender {
 
     /// Waits for the turn of a message that was held back; `false` if an overlap has sent it.
     fn claim_held_back(&self, message: usize) -> bool {
-        let length_ns = self.progress.run.plan.workload.length_ns;
+        let length_ns = self.progress.run.plan.times().length_ns;
         let last_ns = self.progress.load().last().map_or(0, |last| last.due_ns);
         loop {
             match self.take_turn(message) {

@@ -69,7 +69,7 @@ impl Progress {
         Progress {
             run,
             application,
-            plan: run.plan.application.as_ref().expect("the plan has been validated"),
+            plan: run.plan.application().expect("the plan has been validated"),
             last_activity: Lock::new(Instant::now()),
             healed: OnceLock::new(),
             is_over: AtomicBool::new(false),

@@ -32,7 +32,7 @@ use aftermath_core::cluster::{CLIENTS, ClusterSpec};
 use aftermath_core::log_lines::LogLines;
 use aftermath_core::points::{Action, FileChange, Peer, Point, Points, Side};
 use aftermath_core::servers::Server;
-use aftermath_core::workload::{Recorded, WorkloadPlan};
+use aftermath_core::workload::{LoadPlan, Recorded};
 use aftermath_lockstep::{Event, Extent, Host, Reaction, Transfer};
 use dirty::DirtyFiles;
 use silence::Silence;
@@ -109,12 +109,7 @@ pub struct Watch {
 impl Watch {
     /// `hosts` has the nodes of the cluster, and then its clients. Only a run that `lists_files` sees
     /// all side effects.
-    pub fn new(
-        spec: &ClusterSpec,
-        plan: &WorkloadPlan,
-        hosts: &[Host],
-        lists_files: bool,
-    ) -> Watch {
+    pub fn new(spec: &ClusterSpec, plan: &LoadPlan, hosts: &[Host], lists_files: bool) -> Watch {
         let nodes = spec.nodes().count();
         let triggers = Triggers::new(plan);
         let needs_log_lines = plan.observes_points || triggers.has_log_step();
@@ -373,7 +368,7 @@ impl Watch {
     }
 
     /// The points that the result of a run keeps, given the rest of that result.
-    pub fn take_points(&mut self, plan: &WorkloadPlan, recorded: &Recorded) -> Points {
+    pub fn take_points(&mut self, plan: &LoadPlan, recorded: &Recorded) -> Points {
         let mut points = std::mem::take(&mut self.points);
         if !plan.follows_steps && self.is_in_load() {
             // The controller does not report the end of a load whose points are only observed.

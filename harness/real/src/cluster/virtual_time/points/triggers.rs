@@ -10,7 +10,7 @@ use aftermath_core::faults::{ClusterEffect, Effect};
 use aftermath_core::hosts::{HostAt, HostFault};
 use aftermath_core::log_lines;
 use aftermath_core::points::{Action, LOG_PREFIX, Message, Point, Side, without_operation};
-use aftermath_core::workload::WorkloadPlan;
+use aftermath_core::workload::LoadPlan;
 use aftermath_lockstep::{Reaction, Transfer};
 use std::cell::LazyCell;
 use std::collections::{BTreeMap, VecDeque};
@@ -83,7 +83,7 @@ struct Reply {
 }
 
 impl Triggers {
-    pub fn new(plan: &WorkloadPlan) -> Triggers {
+    pub fn new(plan: &LoadPlan) -> Triggers {
         let faults = plan.faults.iter().enumerate();
         let all =
             faults.filter_map(|(number, fault)| Some((number, Trigger::of(fault)?))).collect();
