@@ -369,6 +369,7 @@ pub fn show(payload: &Payload, symbols: &[String]) -> String {
             format!("({})", fields.join(", "))
         }
         Payload::End => "end of stream".into(),
+        marker => format!("{marker:?}").to_lowercase(),
     }
 }
 

@@ -143,7 +143,7 @@ fn take_out_of_order(
     out: &mut WindowOutputs,
 ) {
     let time = buffer.advance(input);
-    let watermark = Tuple { scheduled: time, payload: Payload::watermark(), ..*input };
+    let watermark = Tuple { scheduled: time, payload: Payload::Watermark, ..*input };
     // Results get the time of the watermark, so that their latency includes the wait for it.
     out.release = Some(out.out.release(&watermark));
     while let Some(event) = buffer.pop_until(time) {

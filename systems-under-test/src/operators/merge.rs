@@ -3,7 +3,7 @@
 use super::queue::{Item, Queue};
 use crate::event_clock::EventClock;
 use crate::operator::{Extent, InputChannel, StatePart, StateReader, StateWriter, mix};
-use crate::protocol::{Field, Payload, Position, Positions, StreamId, Tuple};
+use crate::protocol::{Encoded, Field, Position, Positions, StreamId, Tuple};
 
 /// Implements the named methods of `Operator` for a type that has the field `merge`, and a method
 /// `release` that processes what [`Merge::next`] returns. It is a macro because a second blanket
@@ -57,16 +57,16 @@ impl Item for Tuple {
         let semantic = self.semantic;
         let hash = mix(mix(u64::MAX, u64::from(semantic.kind)), u64::from(semantic.key));
         let hash = mix(mix(hash, semantic.index), self.scheduled);
-        match &self.payload {
-            Payload::Pair { key, value } => mix(mix(hash, u64::from(*key)), *value as u64),
-            Payload::Record(fields) => fields.iter().fold(hash, |hash, field| match field {
+        match self.payload.encoded() {
+            Encoded::Pair { key, value } => mix(mix(hash, u64::from(key)), value as u64),
+            Encoded::Record(fields) => fields.iter().fold(hash, |hash, field| match field {
                 Field::Integer(number) => mix(hash, *number as u64),
                 Field::Fixed { units, decimals } => {
                     mix(mix(hash, *units as u64), (*decimals).into())
                 }
                 Field::Text(symbol) => mix(hash, symbol.0.into()),
             }),
-            Payload::End => hash,
+            Encoded::End => hash,
         }
     }
 }

@@ -21,7 +21,7 @@ pub(super) fn emitted(out: Outputs) -> Vec<(SemanticId, Payload)> {
 
 /// A watermark as a source emits it.
 pub(super) fn watermark(stream: u16, sequence: u64, scheduled: Nanos) -> Tuple {
-    Tuple { payload: Payload::watermark(), ..pair(stream, sequence, scheduled, 0, 0) }
+    Tuple { payload: Payload::Watermark, ..pair(stream, sequence, scheduled, 0, 0) }
 }
 
 /// The outputs of an operator for one pair or watermark, without the watermarks that it passes on.

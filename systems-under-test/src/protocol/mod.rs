@@ -15,4 +15,5 @@ pub use ids::{
     ChannelId, EdgeId, InstanceId, MILLISECOND, Nanos, NodeId, OperatorId, SECOND, StreamId, Term,
 };
 pub use link::{Link, Request, RequestId, Resend, SenderStamp};
+pub(crate) use tuple::Encoded;
 pub use tuple::{DeliveryId, Field, Payload, Position, Positions, SemanticId, Symbol, Tuple};

@@ -234,7 +234,9 @@ pub enum Field {
 }
 
 /// The content of a tuple. A clone shares it.
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug, Deserialize)]
+#[serde(from = "Encoded<Rc<[Field]>>")]
+#[non_exhaustive]
 pub enum Payload {
     /// A key and a number, for generated workloads and running aggregates.
     Pair {
@@ -247,23 +249,59 @@ pub enum Payload {
     Record(Rc<[Field]>),
     /// End of the stream: travels, is retained and replayed like a tuple, but is not data.
     End,
+    /// No later tuple of its channel is scheduled before this one. It travels like the end.
+    Watermark,
 }
 
-/// The only field of a watermark. No number has so many decimals. A further variant of [`Payload`]
-/// would break the operators of users that match on it.
-const WATERMARK: Field = Field::Fixed { units: 0, decimals: u8::MAX };
+/// A payload as it is encoded and hashed. The sizes and trace hashes in stored records follow from
+/// this form, in which a watermark is a record of one number that no input has.
+#[derive(Hash, Serialize, Deserialize)]
+pub(crate) enum Encoded<Fields> {
+    Pair { key: u32, value: i64 },
+    Record(Fields),
+    End,
+}
+
+const ENCODED_WATERMARK: &[Field] = &[Field::Fixed { units: 0, decimals: u8::MAX }];
+
+impl From<Encoded<Rc<[Field]>>> for Payload {
+    fn from(encoded: Encoded<Rc<[Field]>>) -> Payload {
+        match encoded {
+            Encoded::Pair { key, value } => Payload::Pair { key, value },
+            Encoded::Record(fields) if *fields == *ENCODED_WATERMARK => Payload::Watermark,
+            Encoded::Record(fields) => Payload::Record(fields),
+            Encoded::End => Payload::End,
+        }
+    }
+}
+
+impl Serialize for Payload {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        self.encoded().serialize(serializer)
+    }
+}
+
+impl Hash for Payload {
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        self.encoded().hash(state);
+    }
+}
 
 impl Payload {
-    /// A watermark: no later tuple of its channel is scheduled before it. It travels, is retained
-    /// and replayed like a tuple, but is not data.
-    pub fn watermark() -> Payload {
-        Payload::Record([WATERMARK].into())
+    #[inline]
+    pub(crate) fn encoded(&self) -> Encoded<&[Field]> {
+        match *self {
+            Payload::Pair { key, value } => Encoded::Pair { key, value },
+            Payload::Record(ref fields) => Encoded::Record(fields),
+            Payload::End => Encoded::End,
+            Payload::Watermark => Encoded::Record(ENCODED_WATERMARK),
+        }
     }
 
-    /// Whether this is a [watermark](Payload::watermark).
+    /// Whether this is a [watermark](Payload::Watermark).
     #[inline]
     pub fn is_watermark(&self) -> bool {
-        matches!(self, Payload::Record(fields) if fields[..] == [WATERMARK])
+        matches!(self, Payload::Watermark)
     }
 
     /// The number of a pair.
@@ -284,11 +322,10 @@ impl Payload {
             Payload::Pair { key, .. } => Some(*key),
             Payload::Record(fields) => match fields.get(column)? {
                 Field::Integer(number) => Some(*number as u32),
-                &WATERMARK => None,
                 Field::Fixed { units, .. } => Some(*units as u32),
                 Field::Text(symbol) => Some(symbol.0),
             },
-            Payload::End => None,
+            Payload::End | Payload::Watermark => None,
         }
     }
 }
@@ -323,10 +360,18 @@ impl Tuple {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::protocol::{Bytes, decode};
 
     #[test]
     fn a_tuple_is_at_most_seventy_two_bytes() {
         assert_eq!(std::mem::size_of::<Tuple>(), 72);
+    }
+
+    #[test]
+    fn a_watermark_has_the_encoding_that_stored_sizes_and_hashes_assume() {
+        let bytes = Bytes::encode(&Payload::Watermark);
+        assert_eq!(*bytes, [1, 1, 1, 0, 255]);
+        assert_eq!(decode::<Payload>(&bytes), Payload::Watermark);
     }
 
     #[test]

@@ -2,7 +2,7 @@
 //! of an aggregate by one number: that of the newest [`Addition`], which links to the one before.
 
 use super::Aggregate;
-use crate::protocol::{Field, InstanceId, Nanos, Payload, SemanticId, StreamId, Tuple};
+use crate::protocol::{Encoded, Field, InstanceId, Nanos, Payload, SemanticId, StreamId, Tuple};
 use aftermath_units::mix;
 
 /// An index into [`Journal::additions`].
@@ -251,12 +251,12 @@ impl Journal {
 }
 
 fn fingerprint(payload: &Payload) -> u64 {
-    match payload {
-        Payload::Pair { key, value } => mix((*key).into(), *value as u64),
-        Payload::Record(fields) => fields.iter().fold(0, |hash, field| match *field {
+    match payload.encoded() {
+        Encoded::Pair { key, value } => mix(key.into(), value as u64),
+        Encoded::Record(fields) => fields.iter().fold(0, |hash, field| match *field {
             Field::Integer(number) | Field::Fixed { units: number, .. } => mix(hash, number as u64),
             Field::Text(symbol) => mix(hash, symbol.0.into()),
         }),
-        Payload::End => 0,
+        Encoded::End => 0,
     }
 }

@@ -64,7 +64,7 @@ impl Operator for Relay {
     fn watermark(&mut self, _now: Nanos, watermark: &Tuple, out: &mut Outputs) {
         assert!(watermark.is_marker() && watermark.payload.is_watermark());
         if self.passes_watermarks {
-            out.emit(watermark.semantic, Payload::watermark());
+            out.emit(watermark.semantic, Payload::Watermark);
         }
     }
 

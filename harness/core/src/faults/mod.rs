@@ -26,8 +26,6 @@ trait Fault: Default + JsonSchema {
 /// A registered kind of fault.
 pub struct FaultEntry {
     pub name: &'static str,
-    /// Its class in the claims of strategies. Users match on `FaultKind`, which therefore cannot
-    /// grow: a fault that strategies never see borrows a class, to say whether it kills.
     pub kind: FaultKind,
     pub place: Place,
     pub noun: &'static str,
@@ -38,17 +36,7 @@ pub struct FaultEntry {
     pub schema: fn(&mut SchemaGenerator) -> Schema,
 }
 
-/// The class of a fault: that of its own name, unless its line gives one with `as`.
-macro_rules! kind {
-    ($Fault:ident) => {
-        FaultKind::$Fault
-    };
-    ($Fault:ident $Kind:ident) => {
-        FaultKind::$Kind
-    };
-}
-
-macro_rules! faults { ($($file:ident::$Fault:ident $(as $Kind:ident)?,)*) => {
+macro_rules! faults { ($($file:ident::$Fault:ident,)*) => {
     $(mod $file;)*
 
     /// A fault with its settings.
@@ -64,7 +52,7 @@ macro_rules! faults { ($($file:ident::$Fault:ident $(as $Kind:ident)?,)*) => {
         }
 
         pub fn kind(&self) -> FaultKind {
-            match self { $(FaultSettings::$Fault(_) => kind!($Fault $($Kind)?)),* }
+            match self { $(FaultSettings::$Fault(_) => FaultKind::$Fault),* }
         }
 
         pub fn effect(&self) -> Effect {
@@ -74,7 +62,7 @@ macro_rules! faults { ($($file:ident::$Fault:ident $(as $Kind:ident)?,)*) => {
 
     pub const ALL: &[FaultEntry] = &[$(FaultEntry {
         name: $file::$Fault::NAME,
-        kind: kind!($Fault $($Kind)?),
+        kind: FaultKind::$Fault,
         place: $file::$Fault::PLACE,
         noun: $file::$Fault::NOUN,
         default: || FaultSettings::$Fault(Default::default()),
@@ -101,25 +89,25 @@ faults! {
     storage_refuse::StorageRefuse,
     storage_lose::StorageLose,
     storage_tear::StorageTear,
-    process_stop::ProcessStop as ProcessCrash,
-    command::Command as SlowNode,
-    clock_offset::ClockOffset as SlowNode,
-    clock_jump::ClockJump as SlowNode,
-    clock_drift::ClockDrift as SlowNode,
-    storage_full::StorageFull as StorageRefuse,
-    file_corrupt::FileCorrupt as ProcessCrash,
-    file_truncate::FileTruncate as ProcessCrash,
-    partition_bridge::PartitionBridge as SlowNode,
-    partition_ring::PartitionRing as SlowNode,
-    late_start::LateStart as ProcessCrash,
-    lost_reply::LostReply as SlowNode,
-    preemption::Preemption as SlowNode,
-    thread_stall::ThreadStall as SlowNode,
-    message_delay::MessageDelay as SlowNode,
-    lost_request::LostRequest as SlowNode,
-    error_reply::ErrorReply as SlowNode,
-    overlap::Overlap as SlowNode,
-    client_vanish::ClientVanish as SlowNode,
+    process_stop::ProcessStop,
+    command::Command,
+    clock_offset::ClockOffset,
+    clock_jump::ClockJump,
+    clock_drift::ClockDrift,
+    storage_full::StorageFull,
+    file_corrupt::FileCorrupt,
+    file_truncate::FileTruncate,
+    partition_bridge::PartitionBridge,
+    partition_ring::PartitionRing,
+    late_start::LateStart,
+    lost_reply::LostReply,
+    preemption::Preemption,
+    thread_stall::ThreadStall,
+    message_delay::MessageDelay,
+    lost_request::LostRequest,
+    error_reply::ErrorReply,
+    overlap::Overlap,
+    client_vanish::ClientVanish,
 }
 
 pub use overlap::Rival;
@@ -580,10 +568,7 @@ impl ClusterEffect {
     }
 }
 
-/// The entry of a kind of fault that strategies support.
-///
-/// # Panics
-/// When the kind has no line in the list: our own bug.
+/// The entry of a kind of fault.
 pub fn of(kind: FaultKind) -> &'static FaultEntry {
     ALL.iter().find(|entry| entry.kind == kind).expect("every kind has its line in the list")
 }

@@ -178,7 +178,7 @@ impl Watermarks {
                 let silence = self.next - last.unwrap_or(0);
                 let is_active = last.is_some() && silence <= self.every;
                 if is_active || (self.idle_timeout > 0 && silence >= self.idle_timeout) {
-                    add(self.next, Payload::watermark(), *partition);
+                    add(self.next, Payload::Watermark, *partition);
                 }
             }
             self.next += self.every;
@@ -195,7 +195,7 @@ mod tests {
         let even = Vec::from_iter((0..30).map(|nth| 1 + 3 * nth));
         let uneven = Vec::from_iter((0..30).map(|nth| nth * nth / 10));
         for instants in [even, uneven, vec![40; 30], Vec::new()] {
-            let input = |at: &Nanos| Input { scheduled: *at, payload: Payload::watermark() };
+            let input = |at: &Nanos| Input { scheduled: *at, payload: Payload::Watermark };
             let inputs = instants.iter().map(input).collect();
             let workload = Workload { inputs, end_at: 91, ..Workload::default() };
             for from in 0..100 {

@@ -213,7 +213,7 @@ fn around_first_wrong(scene: &Scene) -> Option<Values> {
     // The first field of a record need not be its key: for a window it is the count.
     let key = |output: &Delivery| match output.payload {
         Payload::Pair { key, .. } => key,
-        Payload::Record(_) | Payload::End => output.semantic.key,
+        _ => output.semantic.key,
     };
     let is_same = |output: &&Delivery| {
         output.semantic.kind == first.semantic.kind && key(output) == key(first)

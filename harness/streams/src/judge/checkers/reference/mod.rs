@@ -89,7 +89,7 @@ fn numbers(payload: &Payload) -> impl Iterator<Item = i64> {
     let (pair, fields) = match payload {
         Payload::Pair { value, .. } => (Some(*value), &[][..]),
         Payload::Record(fields) => (None, &fields[..]),
-        Payload::End => (None, &[][..]),
+        _ => (None, &[][..]),
     };
     pair.into_iter().chain(fields.iter().flat_map(column))
 }
