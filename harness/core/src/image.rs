@@ -12,7 +12,7 @@ pub const OWN_HEALTH_CHECK: &str = "HEALTHCHECK";
 /// What a scenario says about an image.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct Image {
-    /// A name such as `postgres:16`, or the path of an archive or an OCI folder.
+    /// A name such as `postgres:18`, or the path of an archive or an OCI folder.
     pub reference: String,
     /// Replaces the image's entrypoint, and with it the image's command.
     pub entrypoint: Option<String>,

@@ -39,7 +39,7 @@ pub struct ServerTable {
     pub recipe: Option<String>,
     /// The container image that runs instead of the machine's package. aftermath logs in with the
     /// user and the password that its `vars` or its `start` give it.
-    #[schemars(example = &"postgres:16")]
+    #[schemars(example = &"postgres:18")]
     pub image: Option<String>,
     /// Replaces the command of the `image`.
     pub start: Option<String>,

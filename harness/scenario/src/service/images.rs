@@ -25,7 +25,7 @@ pub fn read(settings: &Settings, path: &str) -> Option<Image> {
     }
     let reference = settings.text(&at("image"))?;
     if reference.trim().is_empty() || reference.starts_with('-') || reference.contains('\0') {
-        let help = "write a name such as \"postgres:16\", or a path such as \"./shop.tar\"";
+        let help = "write a name such as \"postgres:18\", or a path such as \"./shop.tar\"";
         settings.error(&at("image"), Problem::new("this names no image").help(help));
     }
     let workdir = settings.text(&at("workdir"));
