@@ -23,15 +23,32 @@ pub use aftermath_sim::*;
 
 /// Everything that a recovery strategy is written with: `use aftermath::strategy::*;`.
 pub mod strategy {
+    pub use aftermath_systems::blocks::InboxState;
+    pub use aftermath_systems::claim::UnderRepair;
+    pub use aftermath_systems::operator::State;
     pub use aftermath_systems::prelude::*;
+    pub use aftermath_systems::protocol::{
+        Bytes, InstanceId, OperatorId, Position, Request, RequestId, SaveKey, SenderStamp,
+        StreamId, Transaction,
+    };
+
+    /// The parts of a [`Plan`].
+    pub mod plan {
+        pub use aftermath_systems::plan::{
+            ChannelPlan, EdgePlan, InstancePlan, NodePlan, OperatorPlan, Settings,
+        };
+    }
 }
 
 /// Everything that an operator is written with: `use aftermath::operator::*;`.
 pub mod operator {
     pub use aftermath_systems::kinds::OperatorKind;
     pub use aftermath_systems::operator::{
-        Aggregate, Operator, OperatorClass, Outputs, Span, StatePart, StatelessOperator, mix,
+        Aggregate, Extent, InputChannel, Operator, OperatorClass, Output, Outputs, Release, Span,
+        State, StatePart, StateReader, StateWriter, StatelessOperator, mix,
     };
     pub use aftermath_systems::options::{OptionDoc, OptionKind, Options};
-    pub use aftermath_systems::protocol::{Field, Nanos, Payload, Positions, SemanticId, Tuple};
+    pub use aftermath_systems::protocol::{
+        DeliveryId, Field, Nanos, Payload, Position, Positions, SemanticId, StreamId, Symbol, Tuple,
+    };
 }

@@ -46,6 +46,12 @@ pub enum Value {
 }
 
 /// The guarantee that a strategy claims for one fault.
+///
+/// ```
+/// # use aftermath_systems::prelude::*;
+/// let at_least_once = Claim { delivery: Delivery::DUPLICATES, ..Claim::PRECISE };
+/// assert_eq!(Claim::PRECISE.join(at_least_once), at_least_once);
+/// ```
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub struct Claim {
     /// Whether outputs may be lost or duplicated.
@@ -213,5 +219,6 @@ pub struct Situation {
     /// gap in the claim then excuses only those outputs.
     pub expired: bool,
     /// The planted bug of the run, if any. It may make a strategy claim too much.
+    #[doc(hidden)]
     pub planted: Option<Bug>,
 }

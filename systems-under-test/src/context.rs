@@ -41,6 +41,7 @@ impl Cx<'_> {
     }
 
     /// Whether the run plants this bug, for the few that stand inside the honest code.
+    #[doc(hidden)]
     pub fn planted(&self, bug: Bug) -> bool {
         self.plan.bug == Some(bug)
     }

@@ -32,6 +32,13 @@ pub enum Inputs {
 }
 
 /// A kind of operator that scenarios can name in `[pipeline.operators]`.
+///
+/// ```
+/// # use aftermath_systems::{kinds::OperatorKind, operator::*, protocol::*};
+/// # fn count() -> Box<dyn Operator> { unimplemented!() }
+/// const COUNT: OperatorKind =
+///     OperatorKind::new("count", "the number of inputs per key", |_| count()).keyed();
+/// ```
 #[derive(Clone, Copy, Debug)]
 #[non_exhaustive]
 pub struct OperatorKind {
@@ -42,18 +49,23 @@ pub struct OperatorKind {
     /// The options, which are keys of the operator's table.
     pub options: &'static [OptionDoc],
     /// Source, task or sink.
+    #[doc(hidden)]
     pub role: Role,
     /// How inputs are combined.
+    #[doc(hidden)]
     pub inputs: Inputs,
     /// Whether each output depends only on inputs with its own key.
     pub is_keyed: bool,
     /// Whether the operator drops every tuple that is not a key-value pair.
+    #[doc(hidden)]
     pub reads_pairs: bool,
     /// Whether the outputs are records, and not pairs.
+    #[doc(hidden)]
     pub emits_records: bool,
     /// Whether no value of an input decides whether it has an output.
     pub keeps_every_tuple: bool,
     /// Whether the operator merges its channels in event-time order, and so waits for watermarks.
+    #[doc(hidden)]
     pub reads_watermarks: bool,
 }
 

@@ -199,6 +199,7 @@ pub struct InputChannel<'a> {
 }
 
 /// Clones a boxed operator; implemented for every operator that is `Clone`.
+#[doc(hidden)]
 pub trait ForkOperator {
     /// A copy with the same state.
     fn fork(&self) -> Box<dyn Operator>;
@@ -211,6 +212,35 @@ impl<T: Operator + Clone + 'static> ForkOperator for T {
 }
 
 /// A function from inputs to outputs with state that can be saved, shipped and compared.
+///
+/// ```
+/// # use aftermath_systems::{kinds::OperatorKind, operator::*, protocol::*};
+/// # use std::collections::BTreeMap;
+/// /// Emits the number of inputs of each key so far.
+/// #[derive(Clone, Default)]
+/// struct Count(BTreeMap<u32, i64>);
+///
+/// impl Operator for Count {
+///     fn apply(&mut self, _now: Nanos, input: &Tuple, out: &mut Outputs) {
+///         let Payload::Pair { key, .. } = input.payload else { return };
+///         let count = self.0.entry(key).or_default();
+///         *count += 1;
+///         out.emit(input.semantic, Payload::Pair { key, value: *count });
+///     }
+///
+///     fn state(&mut self) -> Vec<&mut dyn StatePart> {
+///         vec![&mut self.0]
+///     }
+///
+///     fn class(&self) -> OperatorClass {
+///         OperatorClass::Deterministic
+///     }
+///
+///     fn digest(&self) -> u64 {
+///         self.0.iter().fold(0, |hash, (key, count)| mix(mix(hash, (*key).into()), *count as u64))
+///     }
+/// }
+/// ```
 pub trait Operator: ForkOperator {
     /// Called once at the start, with the input streams.
     fn connect(&mut self, _streams: &[StreamId]) {}

@@ -39,6 +39,7 @@ pub enum Dedup {
 
 /// Which replicas of the receiver an edge feeds.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+#[non_exhaustive]
 pub enum Feed {
     /// Only the primary.
     Primary,
@@ -346,8 +347,10 @@ pub struct Plan {
     /// The pipeline's name.
     pub pipeline: &'static str,
     /// The description of the dataflow, in the order of `operators`.
+    #[doc(hidden)]
     pub graph: Arc<Graph>,
     /// The paths by which the outputs of a custom dataflow are told apart.
+    #[doc(hidden)]
     pub output_paths: OutputPaths,
     /// Vertices, in the order of the dataflow.
     pub operators: Vec<OperatorPlan>,
@@ -360,19 +363,24 @@ pub struct Plan {
     /// Replicas of all instances.
     pub nodes: Vec<NodePlan>,
     /// Regions that a coordinator checkpoints and rolls back.
+    #[doc(hidden)]
     pub regions: Vec<RegionPlan>,
     /// The operator that is rescaled during the run, if any.
+    #[doc(hidden)]
     pub rescale: Option<Rescale>,
     /// Shared settings.
     pub settings: Settings,
     /// The input.
+    #[doc(hidden)]
     pub workload: Workload,
     /// The watermarks of the instances whose inputs can come out of order.
     #[doc(hidden)]
     pub clocks: BTreeMap<InstanceId, EventClock>,
     /// The planted bug of the run, if any.
+    #[doc(hidden)]
     pub bug: Option<Bug>,
     /// Formats an output's semantic id for reports.
+    #[doc(hidden)]
     pub describe: fn(&SemanticId, &[String]) -> String,
     /// Set while the judge repeats a run to learn the [provenance](crate::provenance) of its results.
     #[doc(hidden)]
@@ -413,16 +421,19 @@ impl Plan {
         &self.nodes[id.index()]
     }
     /// The name of an output for people.
+    #[doc(hidden)]
     pub fn output_name(&self, id: &SemanticId) -> String {
         let of_path = self.output_paths.describe(self, id);
         of_path.unwrap_or_else(|| (self.describe)(id, &self.workload.symbols))
     }
     /// The id by which the judge knows a tuple that reaches `node` on `stream`. It differs from the
     /// tuple's own only at a sink of a custom dataflow.
+    #[doc(hidden)]
     pub fn output_id(&self, node: NodeId, stream: StreamId, id: SemanticId) -> SemanticId {
         self.output_paths.tagged(self.instance(self.node(node).instance).operator, stream, id)
     }
     /// The input channels of an instance, as its operator sees them.
+    #[doc(hidden)]
     pub fn input_channels(&self, instance: InstanceId) -> Vec<InputChannel<'_>> {
         let instance = self.instance(instance);
         let edges = &self.operator(instance.operator).inputs;
@@ -433,6 +444,7 @@ impl Plan {
         channels.collect()
     }
     /// The contract of a channel's edge.
+    #[doc(hidden)]
     pub fn contract(&self, id: ChannelId) -> &EdgeContract {
         &self.edge(self.channel(id).edge).contract
     }
@@ -446,6 +458,7 @@ impl Plan {
         inputs.any(|channel| self.contract(*channel).commits)
     }
     /// Whether a node is a sink that can fail: its writers roll back when it does.
+    #[doc(hidden)]
     pub fn is_fallible_sink(&self, node: NodeId) -> bool {
         let inputs = self.instance(self.node(node).instance).inputs.iter();
         inputs.map(|channel| self.contract(*channel)).any(|it| it.commits && !it.commits_positions)
@@ -455,6 +468,7 @@ impl Plan {
         matches!(self.operator(self.instance(instance).operator).role, OperatorRole::Source)
     }
     /// Whether a node sends tuples to another one, and not only messages.
+    #[doc(hidden)]
     pub fn sends_items(&self, from: NodeId, to: NodeId) -> bool {
         let from = self.node(from).instance;
         let to = self.node(to).instance;
@@ -462,12 +476,14 @@ impl Plan {
     }
     /// Whether both ends of a channel belong to one region: barriers pass it, and it is rolled back
     /// at both ends together.
+    #[doc(hidden)]
     pub fn is_internal(&self, channel: ChannelId) -> bool {
         let ChannelPlan { from, to, .. } = self.channel(channel);
         let region = self.instance(*from).region;
         region.is_some() && region == self.instance(*to).region
     }
     /// The region that `node` belongs to or coordinates.
+    #[doc(hidden)]
     pub fn region_of(&self, node: NodeId) -> Option<&RegionPlan> {
         let instance = self.node(node).instance;
         match self.instance(instance).region {
@@ -476,6 +492,7 @@ impl Plan {
         }
     }
     /// The machines that can coordinate the region of an instance; none if it belongs to none.
+    #[doc(hidden)]
     pub fn coordinators(&self, instance: InstanceId) -> &[NodeId] {
         let region = self.instance(instance).region.map(|region| &self.regions[region]);
         region.map_or(&[], |region| &self.instance(region.coordinator).replicas)
@@ -491,6 +508,7 @@ impl Plan {
         all
     }
     /// The stream of the outputs that inputs of `stream` cause while an instance leads in `term`.
+    #[doc(hidden)]
     pub fn output_stream(&self, instance: InstanceId, stream: StreamId, term: Term) -> StreamId {
         let InstancePlan { streams, later_streams, .. } = self.instance(instance);
         let has_others = term >= RESCALED && !later_streams.is_empty();

@@ -10,6 +10,7 @@ pub struct Point {
     /// What has just happened, in one sentence.
     pub summary: &'static str,
     /// The nodes that mark the point.
+    #[doc(hidden)]
     pub by: By,
 }
 
@@ -29,6 +30,7 @@ impl Point {
     }
 
     /// A point that coordinators mark.
+    #[doc(hidden)]
     pub const fn of_coordinators(name: &'static str, summary: &'static str) -> Point {
         Point { name, summary, by: By::Coordinator }
     }

@@ -16,6 +16,24 @@ use crate::verdict::{AnomalyKind, Explained, Report};
 /// Checks a history against a model. Operations with different keys are independent.
 ///
 /// The verdict is `Valid` only if the history has the operations that could have shown a violation.
+///
+/// ```
+/// # use aftermath_check::{Budget, Call, Model, Operation, Outcome, Rules, Value, Verdict, check};
+/// let done = |invoked_ns, call, result| Operation {
+///     client: 0,
+///     call,
+///     invoked_ns,
+///     completed_ns: invoked_ns + 1,
+///     outcome: Outcome::Ok(result),
+/// };
+/// // An acknowledged value is missing from the final read.
+/// let history = [
+///     done(0, Call::new("add", 7), Value::from(())),
+///     done(2, Call::new("final", ()), Value::from(Vec::<i64>::new())),
+/// ];
+/// let report = check(Model::Set, Rules::default(), Budget::default(), &history);
+/// assert!(matches!(report.verdict, Verdict::Invalid(_)));
+/// ```
 pub fn check(model: Model, rules: Rules, budget: Budget, history: &[Operation]) -> Report {
     check_with(model, &rules.into(), budget, history).report
 }

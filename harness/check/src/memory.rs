@@ -63,6 +63,7 @@ pub(crate) fn list(mut items: Vec<Value>) -> Value {
 impl Value {
     /// The memory that limits count for the value: 32 bytes for it and for each value in it, 32
     /// more for each list and string, and the bytes of the strings.
+    #[doc(hidden)]
     pub fn memory_bytes(&self) -> usize {
         match self {
             Value::Text(text) => 2 * SLOT_BYTES + text.len(),

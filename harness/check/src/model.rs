@@ -18,6 +18,7 @@ impl Model {
     }
 
     /// The functions of the model.
+    #[doc(hidden)]
     pub fn functions(self) -> &'static [&'static str] {
         DataType::of(self).functions.names()
     }
@@ -43,11 +44,13 @@ impl Model {
     }
 
     /// Whether the model has the function `final`, without which there is no verdict.
+    #[doc(hidden)]
     pub fn has_final(self) -> bool {
         DataType::of(self).whole_read().is_some()
     }
 
     /// The written values in the result of a `final` read; none unless the model stores single values.
+    #[doc(hidden)]
     pub fn values(self, result: &Value) -> impl Iterator<Item = &Value> {
         let written_value = DataType::of(self).whole_read().and_then(|read| read.written_value);
         let items = result.as_list().unwrap_or_default();
@@ -55,16 +58,19 @@ impl Model {
     }
 
     /// Whether each write stores its argument, which `final` returns.
+    #[doc(hidden)]
     pub fn stores_values(self) -> bool {
         DataType::of(self).whole_read().is_some_and(|read| read.written_value.is_some())
     }
 
     /// Whether all calls have a key.
+    #[doc(hidden)]
     pub fn has_keys(self) -> bool {
         DataType::of(self).keys == Keys::OnePerCall
     }
 
     /// Whether the model is checked against an [`Isolation`](crate::Isolation) level.
+    #[doc(hidden)]
     pub fn has_transactions(self) -> bool {
         DataType::of(self).has_transactions()
     }

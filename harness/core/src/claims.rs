@@ -30,6 +30,7 @@ impl Claims {
         }
     }
 
+    #[doc(hidden)]
     pub fn guarantee(self) -> Guarantee {
         Guarantee {
             gap: self == Claims::AtMostOnce,

@@ -39,6 +39,14 @@ const LEFT_OUT: &[&str] = if cfg!(feature = "dataflows") {
 pub const PROMISES: &[&str] = &["at-most-once", "at-least-once", "exactly-once"];
 
 /// The strategies, services and engines that a command line knows.
+///
+/// ```
+/// # use aftermath_core::{Registry, ServiceEntry};
+/// # use aftermath_systems::strategy::StrategyEntry;
+/// fn registry(strategy: StrategyEntry, service: ServiceEntry) -> Registry {
+///     Registry::built_in().with(strategy).with_service(service)
+/// }
+/// ```
 #[derive(Clone, Debug)]
 pub struct Registry {
     program: &'static str,
@@ -96,6 +104,7 @@ pub struct ServiceEntry {
     /// The ways to run it, in the place of strategies; none if there is only one.
     pub variants: &'static [&'static str],
     /// Runs it.
+    #[doc(hidden)]
     pub hosts: Arc<dyn Hosts>,
 }
 
@@ -107,6 +116,7 @@ impl fmt::Debug for ServiceEntry {
 
 impl ServiceEntry {
     /// The names by which tables tell its variants apart.
+    #[doc(hidden)]
     pub fn labels(&self) -> &[&'static str] {
         if self.variants.is_empty() { std::slice::from_ref(&self.name) } else { self.variants }
     }
@@ -155,11 +165,13 @@ impl Registry {
     }
 
     /// The operator kind of that name.
+    #[doc(hidden)]
     pub fn operator(&self, name: &str) -> Option<&OperatorKind> {
         self.operators.iter().find(|kind| kind.name == name)
     }
 
     /// All operator kinds, in order.
+    #[doc(hidden)]
     pub fn operators(&self) -> &[OperatorKind] {
         &self.operators
     }
@@ -177,6 +189,7 @@ impl Registry {
 
     /// Adds an engine.
     #[must_use]
+    #[doc(hidden)]
     pub fn with_engine(mut self, entry: EngineEntry) -> Registry {
         self.engines.push(entry);
         self
@@ -184,22 +197,26 @@ impl Registry {
 
     /// Adds the backend for scenarios with `[[nodes]]`.
     #[must_use]
+    #[doc(hidden)]
     pub fn with_clusters(self, backend: ClusterBackend) -> Registry {
         Registry { clusters: Some(backend), ..self }
     }
 
     /// The backend for scenarios with `[[nodes]]`, if this program has one.
+    #[doc(hidden)]
     pub fn clusters(&self) -> Option<ClusterBackend> {
         self.clusters
     }
 
     /// Adds the check of what the backend for clusters needs of this machine.
     #[must_use]
+    #[doc(hidden)]
     pub fn with_machine_check(self, check: MachineCheck) -> Registry {
         Registry { machine_check: Some(check), ..self }
     }
 
     /// The check of this machine, if this program has one.
+    #[doc(hidden)]
     pub fn machine_check(&self) -> Option<MachineCheck> {
         self.machine_check
     }
@@ -212,16 +229,19 @@ impl Registry {
     }
 
     /// The command that starts this program.
+    #[doc(hidden)]
     pub fn program(&self) -> &'static str {
         self.program
     }
 
     /// The strategy of that name.
+    #[doc(hidden)]
     pub fn find(&self, name: &str) -> Option<&StrategyEntry> {
         self.strategies.iter().find(|entry| entry.name == name)
     }
 
     /// All strategies, in order.
+    #[doc(hidden)]
     pub fn iter(&self) -> impl Iterator<Item = &StrategyEntry> {
         self.strategies.iter()
     }
@@ -229,6 +249,7 @@ impl Registry {
     /// Adds the strategies with these names to the [defaults](Registry::defaults), so that they
     /// can be selected in a scenario that names none. A name can be that of a mixture, `a + b`.
     #[must_use]
+    #[doc(hidden)]
     pub fn selecting(mut self, names: &[String]) -> Registry {
         self.selected.extend(names.iter().flat_map(|name| name.split(" + ")).map(str::to_owned));
         self
@@ -236,6 +257,7 @@ impl Registry {
 
     /// The strategies of a scenario that names none: the default built-in ones, the
     /// [selected](Registry::selecting) ones, and those of other crates.
+    #[doc(hidden)]
     pub fn defaults(&self) -> impl Iterator<Item = &StrategyEntry> {
         let has = |list: &[StrategyEntry], name| list.iter().any(|entry| entry.name == name);
         self.iter().filter(move |entry| {
@@ -245,22 +267,26 @@ impl Registry {
     }
 
     /// The service of that name.
+    #[doc(hidden)]
     pub fn service(&self, name: &str) -> Option<&ServiceEntry> {
         self.services.iter().find(|entry| entry.name == name)
     }
 
     /// All services, in order.
+    #[doc(hidden)]
     pub fn services(&self) -> &[ServiceEntry] {
         &self.services
     }
 
     /// All engines, in order.
+    #[doc(hidden)]
     pub fn engines(&self) -> &[EngineEntry] {
         &self.engines
     }
 
     /// The names by which tables tell strategies, variants of services, and promises of engines
     /// apart.
+    #[doc(hidden)]
     pub fn labels(&self) -> impl Iterator<Item = &'static str> {
         let strategies = self.strategies.iter().map(|entry| entry.name);
         let services = self.services.iter().flat_map(|entry| entry.labels());

@@ -18,7 +18,7 @@ pub fn check(settings: &Settings, config: &RunConfig) {
         let message = "the operators of `mixture` cannot take a common savepoint".to_string();
         settings
             .error(PATH, Problem::new(message).help("remove `mixture`, or keep the parallelism"));
-    } else if !is_protected || !(entry.build)(options).rescales() {
+    } else if !is_protected || !(entry.build)(options).built_in().rescales() {
         let message = if is_protected {
             format!("strategy `{}` cannot change the parallelism of `{operator}`", entry.name)
         } else {

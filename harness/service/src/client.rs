@@ -13,6 +13,7 @@ use tokio::time::timeout;
 ///
 /// `?` converts every other error to [`ClientError::Unknown`], which is always safe.
 #[derive(Clone, PartialEq, Eq, Debug)]
+#[non_exhaustive]
 pub enum ClientError {
     /// The call certainly had no effect and never will, such as a `cas` that found another value.
     Fail(String),

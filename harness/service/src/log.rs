@@ -228,6 +228,18 @@ impl Answers {
 }
 
 /// A sink's handle for reporting the outputs that it observes. Tasks can share clones.
+///
+/// ```
+/// # use aftermath_service::Sink;
+/// # use std::io::Result;
+/// # async fn next_order() -> Result<(u64, String)> { unimplemented!() }
+/// async fn observe(sink: Sink) -> Result<()> {
+///     loop {
+///         let (input_id, order) = next_order().await?;
+///         sink.output(input_id, order);
+///     }
+/// }
+/// ```
 #[derive(Clone)]
 pub struct Sink(pub(crate) Log);
 

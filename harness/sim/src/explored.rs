@@ -14,6 +14,15 @@ use toml::{Table, Value};
 
 /// What [`ServiceScenario::explore`](crate::ServiceScenario::explore) found. Printing it shows the
 /// failures, or what was covered.
+///
+/// ```
+/// # use aftermath_sim as aftermath;
+/// fn print_failures(explored: &aftermath::Explored) {
+///     for case in explored.cases().iter().filter(|it| it.status() == aftermath::Status::Broken) {
+///         println!("{}", case.reproduction());
+///     }
+/// }
+/// ```
 #[derive(Clone, Debug)]
 #[must_use = "call `assert_held`, or a failure goes unnoticed"]
 pub struct Explored {

@@ -38,6 +38,7 @@
 
 #[cfg(unix)]
 mod checker;
+mod error;
 #[cfg(unix)]
 mod explored;
 mod results;
@@ -51,6 +52,7 @@ pub use aftermath_core::{OptionDoc, OptionKind, Options, Registry, ServiceEntry}
 pub use aftermath_record::record::{Record, Status};
 #[cfg(unix)]
 pub use aftermath_service::{Answers, Host, Input, Inputs, Sink, System, fs, net};
+pub use error::Error;
 #[cfg(unix)]
 pub use explored::{Explored, ExploredCase};
 pub use results::Results;
@@ -59,6 +61,32 @@ pub use scenario::Scenario;
 pub use scenario::{
     Exploration, ServiceScenario, service, service_with_options, service_with_warning,
 };
+
+/// The parts of a [`Record`]. Later versions can add fields to them.
+pub mod record {
+    pub use aftermath_record::application::{Application, Cost, Output};
+    pub use aftermath_record::conditions::{
+        Checkpoints, Conditions, HeldBack, Loss, Overload, Reader, Restarts, TimeoutInReach,
+    };
+    pub use aftermath_record::evidence::Unproven;
+    pub use aftermath_record::format::coverage::RunCoverage;
+    pub use aftermath_record::format::step::{Step, Stepping};
+    pub use aftermath_record::grounds::{Grounds, Property, Violation};
+    pub use aftermath_record::history::{
+        Anomaly, Availability, ClientTally, Dependency, Event, History, Interval, LastError,
+        LeftOutFault, NodeExits, Operation, Tenure, WhyLeftOut,
+    };
+    pub use aftermath_record::program_steps::{
+        CallSource, KnownAs, PointAction, ProgramSteps, ShownPoint, SourceLine, StepFault,
+    };
+    pub use aftermath_record::quantity::Number;
+    pub use aftermath_record::record::{
+        BackPressure, Check, Checker, Claimed, Computer, Counts, Demanded, Disruption, Fault,
+        Guarantee, InputCounts, Overhead, PlannedStop, Recovery, Rescaling, RunIdentity, SourceLag,
+        Time, Traffic, Unreached, ValueClass, Witness,
+    };
+    pub use aftermath_record::system::System;
+}
 
 /// The typed arguments of [`ServiceScenario`]: faults, workloads and expectations.
 #[cfg(unix)]

@@ -3,6 +3,7 @@
 #[cfg(feature = "full")]
 mod report;
 
+use crate::Error;
 use aftermath_record::record::{CaseResult, Record, Status};
 use aftermath_record::summary::Report;
 use aftermath_record::timeline::TracedRun;
@@ -13,6 +14,16 @@ use aftermath_terminal::table;
 use std::collections::BTreeMap;
 
 /// One record for each run, and a verdict for each case and strategy.
+///
+/// ```
+/// # use aftermath_sim as aftermath;
+/// fn report(scenario: &aftermath::Scenario) -> Result<(), aftermath::Error> {
+///     let results = scenario.try_run()?;
+///     let lost: u64 = results.records().iter().map(|record| record.counts.lost).sum();
+///     println!("{lost} outputs lost in {} runs", results.records().len());
+///     results.check_held()
+/// }
+/// ```
 #[derive(Clone, Debug)]
 pub struct Results {
     records: Vec<Record>,
@@ -77,6 +88,18 @@ impl Results {
     /// the test.
     #[track_caller]
     pub fn assert_held(&self) {
+        if let Err(error) = self.check_held() {
+            error.panic();
+        }
+        print!("{}", self.scenario.note_lines());
+    }
+
+    /// Like [`assert_held`](Self::assert_held), for a program that is no test. It does not print
+    /// the [notes](Self::notes).
+    ///
+    /// # Errors
+    /// Where `assert_held` panics.
+    pub fn check_held(&self) -> Result<(), Error> {
         let report = Report { requires_all_runs: true, ..Report::of(&self.records, &self.cases) };
         if let Err(why) = report.decide() {
             let fails =
@@ -84,9 +107,9 @@ impl Results {
             let failed = self.cases.iter().filter(fails).map(|case| one_line(case, &self.records));
             let failed = failed.reduce(|lines, line| format!("{lines}\n{line}"));
             let headline = failed.unwrap_or_else(|| format!("{}: {why}", self.scenario.name));
-            panic!("{headline}\n\n{}", table::render(&report, false));
+            return Err(Error(format!("{headline}\n\n{}", table::render(&report, false))));
         }
-        print!("{}", self.scenario.note_lines());
+        Ok(())
     }
 
     /// What these runs cannot have shown, such as the loss of data in a shared `static`.

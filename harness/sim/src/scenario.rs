@@ -16,7 +16,7 @@ pub use service::{
     Exploration, ServiceScenario, service, service_with_options, service_with_warning,
 };
 
-use crate::Results;
+use crate::{Error, Results};
 use aftermath_core::{Registry, ServiceEntry};
 use aftermath_judge::judgement::{CaseVerdict, Expected};
 use aftermath_runner::explore::campaign::{Campaign, KEPT_MAX, Outcome};
@@ -29,6 +29,15 @@ use std::path::{Path, PathBuf};
 const SEED: &str = "AFTERMATH_SEED";
 
 /// A scenario to run. Nothing is read before [`Scenario::run`].
+///
+/// ```no_run
+/// # use aftermath_sim as aftermath;
+/// use aftermath::Scenario;
+///
+/// # fn system(_: &mut aftermath::System) {}
+/// let queue = aftermath::service("queue", system);
+/// Scenario::load("tests/crash.toml").with_service(queue).seeds(0..200).run().assert_held();
+/// ```
 #[derive(Clone, Debug)]
 pub struct Scenario {
     path: PathBuf,
@@ -125,42 +134,53 @@ impl Scenario {
     /// there is nothing to run.
     #[track_caller]
     pub fn run(&self) -> Results {
-        let scenario = self.read();
+        match self.try_run() {
+            Ok(results) => results,
+            Err(error) => error.panic(),
+        }
+    }
+
+    /// Like [`run`](Self::run), for a program that is no test.
+    ///
+    /// # Errors
+    /// If the scenario is invalid, or there is nothing to run. A broken run is a result, and no
+    /// error: see [`Results::check_held`].
+    pub fn try_run(&self) -> Result<Results, Error> {
+        let scenario = self.read()?;
         eprint!("{}", scenario.warning_lines());
-        let one_seed = one_seed();
+        let one_seed = one_seed()?;
         let campaign = Campaign {
             seeds: one_seed.clone().or(self.seeds.clone()),
             strategies: self.own.clone(),
             ..Campaign::of(std::slice::from_ref(&scenario))
         };
-        if let Err(refused) = campaign.check() {
-            panic!("{refused}");
-        }
+        campaign.check().map_err(|refused| Error(refused.to_string()))?;
         let runs = campaign.runs();
-        assert!(runs <= KEPT_MAX, "{runs} runs exceed the limit of {KEPT_MAX}; use fewer `seeds`");
+        if runs > KEPT_MAX {
+            let why = format!("{runs} runs exceed the limit of {KEPT_MAX}; use fewer `seeds`");
+            return Err(Error(why));
+        }
         let mut outcome = campaign.run(&|_| ());
         if one_seed.is_some() {
             judge_alone(&scenario, &mut outcome);
         }
-        for name in &self.own {
-            let ran = outcome.cases.iter().any(|case| case.strategy.contains(name.as_str()));
+        let has_run = |name: &&String| outcome.cases.iter().any(|it| it.strategy.contains(*name));
+        if let Some(name) = self.own.iter().find(|name| !has_run(name)) {
             let file = self.path.display();
-            assert!(ran, "{name} did not run: no `strategies` or `mixture` of {file} names it");
+            let why =
+                format!("{name} did not run: no `strategies` or `mixture` of {file} names it");
+            return Err(Error(why));
         }
-        Results::new(scenario, outcome)
+        Ok(Results::new(scenario, outcome))
     }
 
-    #[track_caller]
-    fn read(&self) -> config::Scenario {
+    fn read(&self) -> Result<config::Scenario, Error> {
         let name = self.path.display().to_string();
         let read = match &self.text {
             Some(text) => scenario::parse(text, &name, Path::new(""), &self.registry),
             None => scenario::load_file(&self.path, &self.registry),
         };
-        match read {
-            Ok(scenario) => scenario,
-            Err(problems) => panic!("{problems}"),
-        }
+        read.map_err(|problems| Error(problems.to_string()))
     }
 }
 
@@ -179,11 +199,10 @@ fn judge_alone(scenario: &config::Scenario, outcome: &mut Outcome) {
 }
 
 /// The seed that the environment asks for.
-#[track_caller]
-fn one_seed() -> Option<Range<u64>> {
-    let text = std::env::var(SEED).ok()?;
+fn one_seed() -> Result<Option<Range<u64>>, Error> {
+    let Ok(text) = std::env::var(SEED) else { return Ok(None) };
     match text.parse::<u64>() {
-        Ok(seed) if seed < u64::MAX => Some(seed..seed + 1),
-        _ => panic!("invalid {SEED} `{text}`: expected a whole number such as 7"),
+        Ok(seed) if seed < u64::MAX => Ok(Some(seed..seed + 1)),
+        _ => Err(Error(format!("invalid {SEED} `{text}`: expected a whole number such as 7"))),
     }
 }

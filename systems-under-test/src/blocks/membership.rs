@@ -76,6 +76,7 @@ impl Membership {
     ];
 
     /// The membership of a process that has not started yet.
+    #[doc(hidden)]
     pub fn new(cx: &Cx) -> Membership {
         let InstancePlan { replicas, .. } = cx.plan.instance(cx.instance());
         Membership {
@@ -91,36 +92,43 @@ impl Membership {
     }
 
     /// The term in which this replica last became a standby.
+    #[doc(hidden)]
     pub fn joined_in(&self) -> Term {
         self.joined_in
     }
 
     /// The term in which this replica leads, if it does.
+    #[doc(hidden)]
     pub fn leads(&self) -> Option<Term> {
         (self.role == Role::Primary).then_some(self.term)
     }
 
     /// The primary of this instance, as far as this replica knows.
+    #[doc(hidden)]
     pub fn primary(&self) -> NodeId {
         self.primary
     }
 
     /// The incarnation of this process; 0 before it has started.
+    #[doc(hidden)]
     pub fn incarnation(&self) -> u32 {
         self.incarnation
     }
 
     /// The incarnation in the latest hello from `peer`; 0 if it has sent none.
+    #[doc(hidden)]
     pub fn heard(&self, peer: NodeId) -> u32 {
         self.heard.iter().find(|(node, _)| *node == peer).map_or(0, |(_, newest)| *newest)
     }
 
     /// Whether this replica knows its role and is not about to change it.
+    #[doc(hidden)]
     pub fn settled(&self) -> bool {
         self.role != Role::Joining && !self.activating
     }
 
     /// Updates the role. The strategy handles the same event afterwards.
+    #[doc(hidden)]
     pub fn on(&mut self, cx: &Cx, event: &Event, fx: &mut Effects) -> Change {
         if cx.plan.instance(cx.instance()).region.is_some() {
             return self.on_in_region(cx, event, fx);

@@ -11,6 +11,7 @@ use std::collections::BTreeSet;
 
 impl Plan {
     /// The instances of `instance`'s region that channels connect with it, including itself.
+    #[doc(hidden)]
     pub fn pipelined_region(&self, instance: InstanceId) -> BTreeSet<InstanceId> {
         let mut connected = BTreeSet::new();
         let mut pending = vec![instance];
@@ -26,6 +27,7 @@ impl Plan {
     }
 
     /// The number of pipelined regions into which `region` falls.
+    #[doc(hidden)]
     pub fn count_pipelined_regions(&self, region: &RegionPlan) -> u64 {
         let mut seen = BTreeSet::new();
         let mut count = 0;

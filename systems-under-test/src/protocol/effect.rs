@@ -10,6 +10,7 @@ use serde::{Deserialize, Serialize};
 /// The cause of network traffic. Reports break the network overhead down by cause. Sizes are those
 /// that the scenario declares, so the harness's encoding does not affect results.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
+#[non_exhaustive]
 pub enum Cause {
     /// The dataflow itself: first transmission of a tuple.
     Tuple,
@@ -202,6 +203,7 @@ impl Effects {
 
     /// Send `item` down `channel`.
     #[inline]
+    #[doc(hidden)]
     pub fn emit(
         &mut self,
         to: NodeId,
@@ -244,6 +246,7 @@ impl Effects {
     }
 
     /// Write `blob`; `covers` are the input positions it makes durable.
+    #[doc(hidden)]
     pub fn save(&mut self, key: SaveKey, blob: Blob, scope: Scope, covers: Positions) {
         self.list.push(Effect::Save { key, blob, scope, covers });
     }
@@ -256,11 +259,13 @@ impl Effects {
 
     /// Deliver `tuple` to the outside world.
     #[inline]
+    #[doc(hidden)]
     pub fn deliver(&mut self, tuple: Tuple) {
         self.push_in_place(|| Effect::Deliver(tuple));
     }
 
     /// Change the transactions that the outside world keeps for `writer`.
+    #[doc(hidden)]
     pub fn transact(&mut self, writer: ChannelId, step: Transaction) {
         self.list.push(Effect::Transact { writer, step });
     }
@@ -276,26 +281,31 @@ impl Effects {
     }
 
     /// Request activation of this node.
+    #[doc(hidden)]
     pub fn activate(&mut self) {
         self.list.push(Effect::Activate);
     }
 
     /// Request a restart of this process.
+    #[doc(hidden)]
     pub fn restart(&mut self, from: RestartFrom) {
         self.list.push(Effect::Restart(from));
     }
 
     /// Allow the shared store to delete the versions of `slot` before `number`.
+    #[doc(hidden)]
     pub fn discard(&mut self, slot: u32, number: u64) {
         self.list.push(Effect::Discard { slot, number });
     }
 
     /// Ask for the lease of `slot`, for `for_ns` from now on.
+    #[doc(hidden)]
     pub fn lease(&mut self, slot: u32, for_ns: Nanos) {
         self.list.push(Effect::Lease { slot, for_ns });
     }
 
     /// Register heartbeats.
+    #[doc(hidden)]
     pub fn heartbeats(&mut self, to: Vec<NodeId>, term: Term) {
         self.list.push(Effect::Heartbeats { to, term });
     }

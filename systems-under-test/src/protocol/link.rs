@@ -159,6 +159,7 @@ pub struct SenderStamp {
 
 /// The items that a new primary asks upstream to resend.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
+#[non_exhaustive]
 pub enum Resend {
     /// No items: the stream continues with the next one.
     Nothing,

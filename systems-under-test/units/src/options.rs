@@ -53,6 +53,7 @@ impl OptionKind {
 impl Options {
     /// Combines the given values with the defaults of all other options. An invalid value is also
     /// replaced by its default; the scenario parser reports the error.
+    #[doc(hidden)]
     pub fn resolve(docs: &[OptionDoc], given: &BTreeMap<String, String>) -> Options {
         let value = |doc: &OptionDoc| {
             let given = given.get(doc.name).filter(|value| doc.kind.admits(value));

@@ -5,6 +5,7 @@ use std::process::ExitCode;
 
 /// How the program ends. A panic, our own bug as well, exits with 101 by itself.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[non_exhaustive]
 pub enum Exit {
     /// The result passes, or a command that judges nothing has done its work.
     Held,

@@ -48,6 +48,15 @@ use output::{UsageError, complain};
 use std::process::ExitCode;
 
 /// Runs the command line with these strategies, services and engines, and without `init`.
+///
+/// ```no_run
+/// # use aftermath_core::Registry;
+/// # use aftermath_harness as aftermath;
+/// # use aftermath_systems::strategies::amnesia::ENTRY as MY_STRATEGY;
+/// fn main() -> std::process::ExitCode {
+///     aftermath::cli::main(&Registry::built_in().with(MY_STRATEGY))
+/// }
+/// ```
 pub fn main(registry: &Registry) -> ExitCode {
     main_with_templates(registry, &Templates::default())
 }
@@ -59,6 +68,7 @@ pub fn main_with_templates(registry: &Registry, templates: &Templates) -> ExitCo
 
 /// Runs the command line like [`main_with_templates`], and names the commit of the build in
 /// `--version`: `aftermath 0.1.4 (1a2b3c4d)`. Without a commit, it prints the version alone.
+#[doc(hidden)]
 pub fn main_with_commit(
     registry: &Registry,
     templates: &Templates,

@@ -43,7 +43,7 @@ impl Case {
         }
         let is_coordinated = fault.place.targets().iter().any(|target| {
             let (strategy, options) = config.strategy_of(&target.operator);
-            (strategy.build)(options).is_coordinated()
+            (strategy.build)(options).built_in().is_coordinated()
         });
         let steps_of_curves = if self.draws.is_some() {
             (JUMPS.end() * STEPS_OF_JUMP) as usize

@@ -52,7 +52,7 @@ pub fn fill(
     dice: &mut Dice,
     strategy: Option<&dyn Strategy>,
 ) -> Option<(Dataflow, Stream)> {
-    let may_rescale = strategy.is_some_and(Strategy::rescales)
+    let may_rescale = strategy.is_some_and(|it| it.built_in().rescales())
         && gaps.is_open("pipeline.rescale")
         && gaps.settings.keys("mixture").is_empty();
     let wish = Wish {

@@ -121,7 +121,7 @@ fn fill_options(
         let mut all = given.clone();
         all.extend(drawn.iter().map(|(name, value)| (name.to_string(), plain(value))));
         let strategy = (entry.build)(&Options::resolve(entry.options, &all));
-        let is_able = (flow.rescale.is_none() || strategy.rescales())
+        let is_able = (flow.rescale.is_none() || strategy.built_in().rescales())
             && (!commits || strategy.commits_outputs());
         let is_strong = claims::is_as_strong(claims::weakest(&*strategy, &flow.graph), usual);
         (is_able && (is_strong || may_be_weaker)).then_some(drawn)

@@ -48,7 +48,7 @@ impl FaultContext<'_> {
         };
         let coordinated = |name: &str| {
             let built = used(name).map(|(entry, options)| (entry.build)(options));
-            built.is_some_and(|strategy| strategy.is_coordinated())
+            built.is_some_and(|strategy| strategy.built_in().is_coordinated())
         };
         let vertices = &flow.topology.vertices;
         let region: Vec<bool> = vertices.iter().map(|v| coordinated(v.name)).collect();
@@ -80,7 +80,7 @@ impl FaultContext<'_> {
         }
         let coordinating = flow.tasks().find(|operator| coordinated(operator)).and_then(used);
         let built = coordinating.map(|(entry, options)| (entry.build)(options));
-        self.coordinator_replicas = built.map_or(1, |strategy| strategy.coordinators());
+        self.coordinator_replicas = built.map_or(1, |strategy| strategy.built_in().coordinators());
         for name in (0..self.coordinators).map(coordinator_name) {
             let points = coordinating.iter().flat_map(|(entry, _)| entry.points());
             let own = points.filter(|point| point.by == By::Coordinator);

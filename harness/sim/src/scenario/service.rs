@@ -394,6 +394,14 @@ impl ServiceScenario {
         self.scenario().run()
     }
 
+    /// Like [`run`](Self::run), for a program that is no test.
+    ///
+    /// # Errors
+    /// Where `run` panics. A broken run is a result, and no error: see [`Results::check_held`].
+    pub fn try_run(&self) -> Result<Results, crate::Error> {
+        self.scenario().try_run()
+    }
+
     fn scenario(&self) -> Scenario {
         let scenario = Scenario { text: Some(self.text()), ..Scenario::load(self.service.name) };
         scenario.with_service(self.service.clone()).seeds(self.seeds.clone())

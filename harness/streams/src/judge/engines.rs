@@ -13,7 +13,7 @@ use aftermath_systems::strategy::Strategy;
 pub fn restarted_pipelined_regions(run: &RunLog, failovers: &[Failover]) -> Option<u64> {
     let systems = &run.plan.systems;
     let restarted = systems.regions.iter().filter(|region| {
-        strategy(run, region).restarts_pipelined_regions() == Some(false)
+        strategy(run, region).built_in().restarts_pipelined_regions() == Some(false)
             && failovers.iter().any(|failover| region.instances.contains(&failover.instance))
             && coordinators(run, region).any(|node| has_restarted(run, node))
     });
@@ -24,7 +24,8 @@ pub fn restarted_pipelined_regions(run: &RunLog, failovers: &[Failover]) -> Opti
 /// Whether a coordinator has skipped a checkpoint because the previous one was still in progress.
 pub fn skipped_checkpoints(run: &RunLog) -> bool {
     let regions = run.plan.systems.regions.iter();
-    let skipping = regions.filter(|region| strategy(run, region).skips_overdue_checkpoints());
+    let skipping =
+        regions.filter(|region| strategy(run, region).built_in().skips_overdue_checkpoints());
     skipping.flat_map(|region| coordinators(run, region)).any(|node| has_skipped(run, node))
 }
 
@@ -55,7 +56,7 @@ pub fn replacement_time(
     if planned.region.is_none() || is_same_machine {
         return 0;
     }
-    run.plan.strategy(planned.operator).replacement_time()
+    run.plan.strategy(planned.operator).built_in().replacement_time()
 }
 
 fn has_restarted(run: &RunLog, coordinator: NodeId) -> bool {

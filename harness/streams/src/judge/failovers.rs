@@ -239,7 +239,11 @@ fn rolls_back(run: &RunLog, failed: NodeId, node: NodeId) -> bool {
     let failed = systems.node(failed).instance;
     let is_task = systems.instance(failed).region.is_some();
     let is_partial = is_task
-        && run.plan.strategy(systems.instance(failed).operator).restarts_pipelined_regions()
+        && run
+            .plan
+            .strategy(systems.instance(failed).operator)
+            .built_in()
+            .restarts_pipelined_regions()
             == Some(true);
     !is_partial || systems.pipelined_region(failed).contains(&systems.node(node).instance)
 }

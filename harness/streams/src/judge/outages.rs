@@ -102,7 +102,7 @@ pub fn gave_up(run: &RunLog, outages: &[Outage]) -> Option<(Nanos, NodeId)> {
         let failures = marks.iter().filter(|mark| mark.name == "suspected" && mark.at <= at);
         let strategy = run.plan.strategy(systems.instance(systems.node(node).instance).operator);
         let is_used_up =
-            strategy.restart_limit().is_none_or(|limit| failures.count() as u64 > limit);
+            strategy.built_in().restart_limit().is_none_or(|limit| failures.count() as u64 > limit);
         let has_cause = outages.iter().any(|outage| outage.contains(at))
             || run.nodes.iter().any(|node| !node.log.timeouts.is_empty());
         (is_used_up && has_cause).then_some((at, node))

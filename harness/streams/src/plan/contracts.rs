@@ -47,7 +47,7 @@ pub(super) fn agree(
     let ack = output.ack || input.ack || output.retain || input.retain;
     let every = config.cluster.timing.interval.ns();
     let piggyback = |operator: &OperatorPlan| {
-        if is_task(operator) { assigned.of(&operator.name).piggyback_bytes() } else { 0 }
+        if is_task(operator) { assigned.of(&operator.name).built_in().piggyback_bytes() } else { 0 }
     };
     EdgeContract {
         feed: if all { Feed::AllReplicas } else { Feed::Primary },

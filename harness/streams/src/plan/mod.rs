@@ -239,10 +239,12 @@ impl RunPlan {
             redelivers_at_restart: false,
             loss_seed: seed.stream("loss").below(u64::MAX),
             storage_seed: seed.stream("storage-faults").below(u64::MAX),
-            restart_delay_ns: assigned.coordinated().map_or(0, |s| s.restart_delay_max()),
+            restart_delay_ns: assigned
+                .coordinated()
+                .map_or(0, |s| s.built_in().restart_delay_max()),
             hears_refusals: assigned
                 .coordinated()
-                .is_some_and(|strategy| strategy.hears_refusals()),
+                .is_some_and(|strategy| strategy.built_in().hears_refusals()),
             buffer_ns: topology::by_pair(&systems, network.buffer.ns(), &network.buffers()),
             retransmit_ns: network.retransmit.ns(),
             faults: Vec::new(),
@@ -340,6 +342,7 @@ impl RunPlan {
             }
             OperatorRole::Coordinator => self
                 .strategy(operator)
+                .built_in()
                 .coordinator(&self.systems, me)
                 .expect("a coordinated strategy has a coordinator"),
         };
@@ -496,6 +499,6 @@ impl Assignment {
     }
 
     fn coordinated(&self) -> Option<Rc<dyn Strategy>> {
-        self.protected.values().find(|strategy| strategy.is_coordinated()).cloned()
+        self.protected.values().find(|strategy| strategy.built_in().is_coordinated()).cloned()
     }
 }

@@ -55,12 +55,13 @@ pub(super) fn build(
     };
     let coordinated = |name: &str| {
         config.protect.iter().any(|protected| protected == name)
-            && assigned.of(name).is_coordinated()
+            && assigned.of(name).built_in().is_coordinated()
     };
     let coordinated: Vec<bool> = topology.vertices.iter().map(|v| coordinated(v.name)).collect();
     let regions = regions(&topology, &coordinated);
     let connections = add_operators(&mut plan, topology, config, seed);
-    let coordinators = assigned.coordinated().map_or(1, |strategy| strategy.coordinators());
+    let coordinators =
+        assigned.coordinated().map_or(1, |strategy| strategy.built_in().coordinators());
     add_regions(&mut plan, &regions, coordinators, config, seed);
     add_edges(&mut plan, &connections, config, assigned, seed);
     plan.rescale = rescale(&plan, config);

@@ -95,6 +95,7 @@ impl Record {
 
     /// Recovery from the fault with the longest downtime, among those that caused lost or late
     /// outputs.
+    #[doc(hidden)]
     pub fn felt_recovery(&self) -> Option<Recovery> {
         let recoveries = self.disruptive_faults().into_iter().map(|(_, recovery)| recovery);
         recoveries.max_by_key(|recovery| recovery.downtime().at_least_ns())

@@ -17,6 +17,7 @@ impl Record {
     /// | written | held | a loss behind a transactional sink |
     /// | drawn | held | the same, unless the kind of sink was drawn too |
     /// | drawn | not covered | none, because a swarm leaves the fault model on purpose |
+    #[doc(hidden)]
     pub fn has_loss_to_accept(&self) -> bool {
         if !self.shown_guarantee().gap {
             return false;
@@ -31,11 +32,13 @@ impl Record {
     }
 
     /// Whether a swarm drew the faults of the run. A schedule may also have only drawn settings.
+    #[doc(hidden)]
     pub fn has_drawn_faults(&self) -> bool {
         self.schedule.as_ref().is_some_and(|schedule| schedule.contains("[[fault]]"))
     }
 
     /// Whether an expectation about this run, or a demanded guarantee, was checked and met.
+    #[doc(hidden)]
     pub fn has_met_expectation(&self) -> bool {
         self.checks.iter().any(|check| check.held)
             || self.demanded.is_some_and(|demanded| demanded.met == Some(true))

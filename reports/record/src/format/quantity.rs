@@ -100,6 +100,7 @@ macro_rules! quantities {
         /// A metric of a run, which expectations, budgets and searches can name.
         #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
         #[serde(try_from = "String", into = "String")]
+        #[non_exhaustive]
         pub enum Quantity { $($(#[doc = $meaning])* $id,)* }
 
         impl Quantity {
@@ -458,6 +459,7 @@ fn peak_backlog(record: &Record) -> Option<Number> {
 
 impl Quantity {
     /// The quantities that each output of an application has.
+    #[doc(hidden)]
     pub const OF_OUTPUTS: [Quantity; 10] = [
         Quantity::Expected,
         Quantity::Lost,
@@ -472,10 +474,12 @@ impl Quantity {
     ];
 
     /// The costs of an application that only some runs measure.
+    #[doc(hidden)]
     pub const FURTHER_COSTS: [Quantity; 3] =
         [Quantity::SavedBytesPerInput, Quantity::CpuPerInput, Quantity::RowLatency];
 
     /// The costs of one input of an application.
+    #[doc(hidden)]
     pub const PER_INPUT: [Quantity; 3] =
         [Quantity::CallsPerInput, Quantity::SyncsPerInput, Quantity::BytesPerInput];
 
@@ -490,6 +494,7 @@ impl Quantity {
     }
 
     /// Whether a larger value is the better one.
+    #[doc(hidden)]
     pub fn is_benefit(self) -> bool {
         use Quantity::{Acknowledged, Throughput, ThroughputPerS, Unique};
         matches!(self, Throughput | ThroughputPerS | Acknowledged | Unique)
@@ -501,16 +506,19 @@ impl Quantity {
     }
 
     /// The unit of the quantity's values.
+    #[doc(hidden)]
     pub fn unit(self) -> Unit {
         self.entry().unit
     }
 
     /// Whether the quantity is a duration, written like `"639ms"`.
+    #[doc(hidden)]
     pub fn is_time(self) -> bool {
         self.unit() == Unit::Nanoseconds
     }
 
     /// The columns of `summary.csv` that the quantity fills.
+    #[doc(hidden)]
     pub fn columns(self) -> Columns {
         self.entry().columns
     }
@@ -557,6 +565,7 @@ impl Quantity {
 
     /// The quantity's value in one output of the application of `record`; `None` if it was not
     /// measured, or is not among [`Quantity::OF_OUTPUTS`].
+    #[doc(hidden)]
     pub fn of_output(self, record: &Record, output: &Output) -> Option<Number> {
         let history = record.history.as_ref()?;
         // If an output has no verdict, a count of 0 only says that nothing was certain yet.
@@ -581,11 +590,13 @@ impl Quantity {
     }
 
     /// Whether only applications have the quantity. Files about other runs do not mention it.
+    #[doc(hidden)]
     pub fn is_application_only(self) -> bool {
         matches!(self.entry().read, Read::Cost(_) | Read::Output(_))
     }
 
     /// Whether a run of an application can have the quantity.
+    #[doc(hidden)]
     pub fn fits_applications(self) -> bool {
         Quantity::OF_OUTPUTS.contains(&self)
             || matches!(self, Quantity::Acknowledged | Quantity::UntimedWork)
@@ -595,6 +606,7 @@ impl Quantity {
     /// The quantity that takes the place of this one in an application, which has inputs where a
     /// workload has writes. The short names `network`, `storage` and `latency` thus fit both.
     #[must_use]
+    #[doc(hidden)]
     pub fn for_applications(self) -> Quantity {
         match self {
             Quantity::BytesPerWrite => Quantity::BytesPerInput,
@@ -606,16 +618,19 @@ impl Quantity {
 
     /// Whether only runs that are judged by their history have the quantity. Files about other runs
     /// do not mention it.
+    #[doc(hidden)]
     pub fn is_history_only(self) -> bool {
         matches!(self.entry().read, Read::History(_))
     }
 
     /// Whether a run with a workload can have the quantity.
+    #[doc(hidden)]
     pub fn fits_histories(self) -> bool {
         matches!(self.entry().read, Read::Any(_) | Read::History(_) | Read::Both(..))
     }
 
     /// Whether a run without a history measures it for its last fault only.
+    #[doc(hidden)]
     pub fn is_of_last_fault(self) -> bool {
         matches!(self, Quantity::Stopped | Quantity::NormalAgain | Quantity::Affected)
             || matches!(self.entry().read, Read::Recovery(_))
@@ -623,12 +638,14 @@ impl Quantity {
 
     /// Whether only runs with `network.credits` have the quantity. Files about other runs do not
     /// mention it.
+    #[doc(hidden)]
     pub fn needs_credits(self) -> bool {
         matches!(self.entry().read, Read::BackPressure(_))
     }
 
     /// The quantity's value in one recovery; `None` if there is none, and for quantities of the
     /// whole run.
+    #[doc(hidden)]
     pub fn of_recovery(self, recovery: &Recovery) -> Option<Number> {
         let Read::Recovery(read) = self.entry().read else { return None };
         read(recovery)

@@ -225,6 +225,15 @@ impl RunIdentity {
 }
 
 /// The result of one run: one line of `records.jsonl`.
+///
+/// ```
+/// # use aftermath_record::record::{Record, Status};
+/// fn print_if_broken(record: &Record) {
+///     if record.status == Status::Broken {
+///         println!("seed {}: {} lost; {}", record.run.seed, record.counts.lost, record.replay);
+///     }
+/// }
+/// ```
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Record {
     /// The version of the format that this line was written with.
@@ -393,27 +402,32 @@ pub const LAG_MARGIN: u64 = 50_000;
 impl Record {
     /// The guarantee that the run showed, by the account of its inputs if it has one. A total that
     /// lacks some inputs is at most once here, whereas `observed` calls it wrong.
+    #[doc(hidden)]
     pub fn shown_guarantee(&self) -> Guarantee {
         self.counts.shown_guarantee(self.observed)
     }
 
     /// The guarantee that `claimed` is compared with.
+    #[doc(hidden)]
     pub fn judged_guarantee(&self) -> Guarantee {
         if self.counts.depends_on_time() { self.shown_guarantee() } else { self.observed }
     }
 
     /// Whether measured CPU time took virtual time in the run.
+    #[doc(hidden)]
     pub fn is_charged(&self) -> bool {
         self.history.as_ref().is_some_and(|history| history.is_charged)
     }
 
     /// The CPU time of a fixed piece of work in a run that has measured its charges.
+    #[doc(hidden)]
     pub fn probe_ns(&self) -> Option<u64> {
         self.history.as_ref()?.probe_ns
     }
 
     /// Whether reports must name no guarantee for this run. The counts are checked too, because
     /// older records have no `unproven`.
+    #[doc(hidden)]
     pub fn is_unproven(&self) -> bool {
         let is_stuck = !self.observed.settles && self.counts.lost == 0;
         self.unproven.is_some() || self.counts.delivered == 0 || is_stuck
@@ -440,11 +454,13 @@ impl Record {
     }
 
     /// Whether the run or its reference run was ended early, so that its numbers are partial.
+    #[doc(hidden)]
     pub fn was_stopped(&self) -> bool {
         self.grounds().cut_short
     }
 
     /// The demanded guarantee, if the run was weaker.
+    #[doc(hidden)]
     pub fn missed_demand(&self) -> Option<Guarantee> {
         self.demanded
             .filter(|demanded| demanded.met == Some(false))
@@ -470,6 +486,7 @@ impl Record {
     }
 
     /// Whether this run keeps its case from showing a guarantee, whatever the other runs show.
+    #[doc(hidden)]
     pub fn casts_doubt(&self) -> bool {
         self.unproven.is_some_and(Unproven::may_hide_a_violation)
             || (self.status == Status::Broken && self.is_unproven())

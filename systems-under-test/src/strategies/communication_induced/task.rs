@@ -1,7 +1,7 @@
 //! A replica that sends its checkpoint index with each tuple, and obeys the indexes it receives.
 //!
 //! Channels keep their order, so the simulation passes the index only where it changes, and charges
-//! its bytes to every tuple. See [`Strategy::piggyback_bytes`].
+//! its bytes to every tuple. See [`piggyback_bytes`](crate::built_in::BuiltIn::piggyback_bytes).
 
 use crate::prelude::*;
 use crate::protocol::Effect;

@@ -9,6 +9,7 @@
 
 use super::task::{SpareMessage, TERM_SHIFT, confirm, on_spare_message, pair_if_alone};
 use crate::blocks::InboxState;
+use crate::built_in::BuiltIn;
 use crate::prelude::*;
 
 #[derive(Clone, Default)]
@@ -110,10 +111,6 @@ impl Strategy for Changelog {
         Box::new(ReplicaNode::new(plan, me, &ChangelogTask::default()))
     }
 
-    fn keeps_state_on_disk(&self) -> bool {
-        true
-    }
-
     fn trims_follow_saves(&self) -> bool {
         true
     }
@@ -128,5 +125,15 @@ impl Strategy for Changelog {
             );
         }
         Answer::Claim(Claim::processed_twice(situation))
+    }
+
+    fn built_in(&self) -> &dyn BuiltIn {
+        self
+    }
+}
+
+impl BuiltIn for Changelog {
+    fn keeps_state_on_disk(&self) -> bool {
+        true
     }
 }

@@ -43,6 +43,7 @@ mod planted;
 pub(super) mod task;
 mod transactional;
 
+use crate::built_in::BuiltIn;
 use crate::claim::MAY_RECOMPUTE;
 use crate::planted_nodes::plant;
 use crate::prelude::*;
@@ -97,10 +98,6 @@ impl Strategy for Uncoordinated {
         (self.node)(plan, me)
     }
 
-    fn piggyback_bytes(&self) -> u64 {
-        self.piggyback_bytes
-    }
-
     fn log_survives(&self) -> bool {
         true
     }
@@ -112,6 +109,16 @@ impl Strategy for Uncoordinated {
     fn claim(&self, situation: &Situation) -> Answer {
         not_covered(situation)
             .map_or_else(|| Answer::Claim(Claim::repeating(situation)), Answer::NotCovered)
+    }
+
+    fn built_in(&self) -> &dyn BuiltIn {
+        self
+    }
+}
+
+impl BuiltIn for Uncoordinated {
+    fn piggyback_bytes(&self) -> u64 {
+        self.piggyback_bytes
     }
 }
 

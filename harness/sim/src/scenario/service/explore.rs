@@ -16,6 +16,11 @@ const RUNS_MAX: usize = 1_000_000;
 /// By default, hosts crash, lose power, get SIGTERM, pause and slow down; links are cut, slow,
 /// lossy and reset; and disks are slow or return errors. A correct service survives all of that.
 /// Machine loss, disks that lie, clock faults and redelivery need [`with`](Self::with).
+///
+/// ```
+/// # use aftermath_sim as aftermath;
+/// let exploration = aftermath::Exploration::runs(1000).aimed().with(&["machine-loss"]);
+/// ```
 #[derive(Clone, Debug)]
 #[must_use]
 pub struct Exploration {
@@ -224,7 +229,10 @@ impl ServiceScenario {
         }
         let mut own = self.clone();
         own.run.set("faults", Keys::default().with("swarm", swarm.inline()).inline());
-        let scenario = own.scenario().read();
+        let scenario = match own.scenario().read() {
+            Ok(scenario) => scenario,
+            Err(error) => error.panic(),
+        };
         let lets_clients_vanish = is_aimed && (adds_vanishing || kinds.contains(&CLIENT_VANISH));
         let seeds = self.seeds.clone();
         let budget =

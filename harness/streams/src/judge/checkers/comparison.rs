@@ -120,7 +120,7 @@ impl<'a> Comparison<'a> {
         // No reader has seen the outputs that a recovery computes differently.
         if self.ignores_timed_outputs
             && situation.committed
-            && plan.strategy(operator).rolls_back_outputs()
+            && plan.strategy(operator).built_in().rolls_back_outputs()
         {
             situation.class = situation.class.min(OperatorClass::Deterministic);
         }

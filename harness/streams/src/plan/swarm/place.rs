@@ -138,7 +138,7 @@ impl<'p> Places<'p> {
 
     /// Whether any machine of a strategy saves.
     pub fn has_storage(strategy: &dyn Strategy) -> bool {
-        strategy.trims_follow_saves() || strategy.is_coordinated()
+        strategy.trims_follow_saves() || strategy.built_in().is_coordinated()
     }
 
     /// Whether a machine saves anything.

@@ -35,7 +35,8 @@ impl MachinePoints {
         };
         let coordinated = || {
             let mut used = config.protect.iter().map(|name| config.strategy_of(name));
-            used.find(|(entry, options)| (entry.build)(options).is_coordinated()).map(|it| it.0)
+            used.find(|(entry, options)| (entry.build)(options).built_in().is_coordinated())
+                .map(|it| it.0)
         };
         let none = MachinePoints { names: Vec::new(), is_own: false };
         match operator.role {

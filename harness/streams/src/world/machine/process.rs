@@ -224,7 +224,7 @@ impl Machine {
         }
         let cx = Cx { now, me: self.id, plan: systems };
         let strategy = self.plan.strategy(systems.instance(cx.instance()).operator);
-        let Some(from) = strategy.cancels_restore(&cx, restore, message) else { return };
+        let Some(from) = strategy.built_in().cancels_restore(&cx, restore, message) else { return };
         narrate!(INFO, now, "{}: restore cancelled", self.name());
         let parked = std::mem::take(&mut self.process.parked);
         let parked_items = self.process.parked_items;

@@ -198,7 +198,7 @@ impl Machine {
                 let systems = &self.plan.systems;
                 let operator = systems.instance(systems.node(self.id).instance).operator;
                 if systems.operator(operator).protected
-                    && self.plan.strategy(operator).keeps_state_on_disk()
+                    && self.plan.strategy(operator).built_in().keeps_state_on_disk()
                 {
                     self.storage.mirrored = Some(key);
                 }
