@@ -174,6 +174,24 @@ fn a_case_of_a_matrix_keeps_the_name_of_its_key_as_it_is_written() {
 }
 
 #[test]
+fn a_former_key_is_read_in_lists_of_tables_and_in_draws() {
+    let input = "input = { rate_per_s = 500, generated = { tuples = 1000, keys = 1 } }";
+    let case_of = |keys: &str| {
+        good(read(&format!("service.name = 'queue'\n{input}\n{keys}"))).services.remove(0)
+    };
+    let tables = "matrix.service = [{ name = 'queue', claims = 'at-most-once' }]";
+    assert_eq!(
+        case_of(&format!("[[case]]\nname = 'a'\n{tables}")).config.claims,
+        Claims::AtMostOnce
+    );
+    for key in ["service.guarantee", "service.claims"] {
+        let case = case_of(&format!("[draw]\n'{key}' = ['at-most-once', 'at-least-once']"));
+        assert_eq!(case.config.claims, Claims::AtMostOnce);
+        assert!(case.draws.unwrap().lines()[0].contains(key));
+    }
+}
+
+#[test]
 fn an_engine_that_is_written_reads_as_it_was_and_its_setting_names_no_path() {
     let own = "\"broker\", options = { sync = \"never\" }, consumer = [\"/usr/bin/sh\", \"-c\", \"/home/a/own --fast\"]";
     let config = good(read(&ENGINE.replace("\"broker\"", own))).services[2].config.clone();

@@ -438,12 +438,14 @@ impl<'a> Multiplier<'a> {
         let layer = |(number, layer): (usize, &Alternatives)| Layer {
             table: TABLES[usize::from(number >= of_file)],
             path: layer[0].path.clone(),
+            name: former_keys::as_written(self.document, &layer[0]).to_string(),
             values: layer.iter().map(|setting| value(setting).unwrap_or_default()).collect(),
         };
         let search = self.reader.search.filter(|search| search.is_of(&draft.name));
         let search = search.map(|setting| Layer {
             table: TABLES[0],
             path: setting.path.clone(),
+            name: setting.path.clone(),
             values: vec![setting.value.clone()],
         });
         Arc::new(DrawnSettings {
@@ -470,14 +472,10 @@ fn at_point(document: &Document, draft: &Draft, mut point: usize) -> (String, Ve
     }
     chosen.reverse();
     let mut name = draft.name.clone();
-    for Override { path, source, .. } in &chosen {
-        let words: Vec<&str> = document.written(source).split_whitespace().collect();
+    for value in &chosen {
+        let words: Vec<&str> = document.written(&value.source).split_whitespace().collect();
         let text: String = words.join(" ").chars().filter(|c| !c.is_control()).collect();
-        // Baselines know a case by its name, so that keeps the key as it is written.
-        let list = source.rsplit_once('.').map_or("", |(list, _)| list);
-        let is_former = !document.source.text[document.place(list).key].contains("guarantee");
-        let path = former_keys::former(path).filter(|_| is_former).unwrap_or(path);
-        name += &format!(", {path}={text}");
+        name += &format!(", {}={text}", former_keys::as_written(document, value));
     }
     (name, chosen)
 }

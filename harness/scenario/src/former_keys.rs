@@ -1,5 +1,8 @@
 //! The former names of the key `guarantee`, which stored scenarios and records have.
 
+use crate::document::{Document, join};
+use crate::settings::Override;
+
 /// Each present path, with its former one.
 const FORMER: [(&str, &str); 3] = [
     ("service.guarantee", "service.claims"),
@@ -9,19 +12,26 @@ const FORMER: [(&str, &str); 3] = [
 
 /// The present name of a key in the table at this path of a file.
 pub fn present(table: &str, key: &str) -> String {
-    let whole = crate::document::join(table, key);
-    let setting = match whole.splitn(4, '.').collect::<Vec<_>>()[..] {
-        ["case", _, "set" | "matrix" | "draw", setting] => setting,
-        _ => &whole,
-    };
-    match (FORMER.iter().any(|(_, former)| *former == setting), key.rsplit_once('.')) {
+    let whole = join(table, key);
+    // The values of a matrix or a draw are in a list, and can be tables.
+    let names = Vec::from_iter(whole.split('.').filter(|name| name.parse::<usize>().is_err()));
+    let (["case", "set" | "matrix" | "draw", setting @ ..] | ["draw", setting @ ..] | setting) =
+        &names[..];
+    let is_former = FORMER.iter().any(|(_, former)| former.split('.').eq(setting.iter().copied()));
+    match (is_former, key.rsplit_once('.')) {
         (true, Some((table, _))) => format!("{table}.guarantee"),
         (true, None) => "guarantee".to_string(),
         (false, _) => key.to_string(),
     }
 }
 
-/// The former path of a setting, if it has one.
-pub fn former(path: &str) -> Option<&'static str> {
-    FORMER.iter().find(|(present, _)| *present == path).map(|(_, former)| *former)
+/// The path of one value of a matrix or a draw, with the key that the file has. The names of cases
+/// and the draws of seeds follow from it, and baselines depend on both.
+pub fn as_written<'o>(document: &Document, value: &'o Override) -> &'o str {
+    let Some((_, former)) = FORMER.iter().find(|(present, _)| *present == value.path) else {
+        return &value.path;
+    };
+    let list = value.source.rsplit_once('.').map_or("", |(list, _)| list);
+    let key = &document.source.text[document.place(list).key];
+    if key.contains("guarantee") { &value.path } else { former }
 }

@@ -55,6 +55,8 @@ pub struct Layer {
     /// The table of the scenario that lists the values, if seeds draw.
     pub table: &'static str,
     pub path: String,
+    /// The path as the file writes it, which may be with a former key.
+    pub name: String,
     pub values: Vec<Value>,
 }
 
@@ -133,7 +135,7 @@ impl<Config: Drawable> Draws<Config> for DrawnSettings<Config> {
         let valid = (0..TRIES).filter_map(|nth| {
             // Each setting has a draw of its own, so another one more changes none of them.
             let number = |layer: &Layer| {
-                let mut draw = seed.stream(&format!("draw/{}/{nth}", layer.path));
+                let mut draw = seed.stream(&format!("draw/{}/{nth}", layer.name));
                 draw.below(layer.values.len() as u64) as usize
             };
             let numbers: Vec<usize> = self.layers.iter().map(number).collect();
@@ -163,7 +165,7 @@ impl<Config: Drawable> Draws<Config> for DrawnSettings<Config> {
 
     fn lines(&self) -> Vec<String> {
         let drawn = self.layers.iter().filter(|layer| layer.is_drawn());
-        let table = drawn.map(|layer| (layer.path.clone(), Value::from(layer.values.clone())));
+        let table = drawn.map(|layer| (layer.name.clone(), Value::from(layer.values.clone())));
         let all = self.rest.as_ref().map(|_| (ALL.to_string(), Value::Bool(true)));
         lines(&Value::Object(all.into_iter().chain(table).collect()))
     }
