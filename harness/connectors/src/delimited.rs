@@ -7,7 +7,7 @@ use crate::limits::{COLUMN_NAMES, COLUMNS, ROWS};
 use crate::rows;
 use aftermath_core::application::{Row, Table};
 use aftermath_core::ids::is_hex_id;
-use aftermath_tables::separator;
+use aftermath_tables::{separator, separator_of_data};
 use std::collections::BTreeMap;
 use std::io;
 
@@ -24,7 +24,8 @@ pub fn read(bytes: &[u8], delimiter: Option<u8>, named: &[String]) -> io::Result
         }
         _ => (bytes, delimiter),
     };
-    let mut records = parse(without_title(bytes, delimiter, named), delimiter)?;
+    let bytes = without_title(bytes, delimiter, named);
+    let mut records = parse(bytes, delimiter.unwrap_or_else(|| delimiter_of(bytes, named)))?;
     let has_header = records.first().is_some_and(|cells| is_header(cells, named));
     let mut columns = Vec::new();
     if has_header {
@@ -56,8 +57,7 @@ fn number_namesakes(columns: &mut [String]) {
     }
 }
 
-fn parse(bytes: &[u8], delimiter: Option<u8>) -> io::Result<Vec<Vec<String>>> {
-    let delimiter = delimiter.unwrap_or_else(|| separator(&rows::text_of(first_line(bytes))));
+fn parse(bytes: &[u8], delimiter: u8) -> io::Result<Vec<Vec<String>>> {
     let mut builder = csv::ReaderBuilder::new();
     let mut reader =
         builder.delimiter(delimiter).has_headers(false).flexible(true).from_reader(bytes);
@@ -80,10 +80,22 @@ fn first_line(bytes: &[u8]) -> &[u8] {
     bytes.split(is_line_end).find(|line| !line.is_empty()).unwrap_or_default()
 }
 
+fn delimiter_of(bytes: &[u8], named: &[String]) -> u8 {
+    let line = rows::text_of(first_line(bytes));
+    let of_data = separator_of_data(&line);
+    let of_header = separator(&line);
+    let is_header_with = |delimiter| {
+        let records = parse(line.as_bytes(), delimiter).unwrap_or_default();
+        records.first().is_some_and(|cells| is_header(cells, named))
+    };
+    if is_header_with(of_header) && is_header_with(of_data) { of_header } else { of_data }
+}
+
 /// Leaves out the comments at the top, and lines of one cell above a header of several.
 fn without_title<'a>(bytes: &'a [u8], delimiter: Option<u8>, named: &[String]) -> &'a [u8] {
     let cells_of = |line: &[u8]| {
-        let records = parse(line, delimiter).unwrap_or_default();
+        let records = parse(line, delimiter.unwrap_or_else(|| delimiter_of(line, named)));
+        let records = records.unwrap_or_default();
         let mut cells = records.into_iter().next().unwrap_or_default();
         // A spreadsheet pads a title with empty cells, to the width of the table.
         while cells.len() > 1 && cells.last().is_some_and(String::is_empty) {

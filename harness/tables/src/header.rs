@@ -69,6 +69,12 @@ pub fn separator(line: &str) -> u8 {
     if count(line, most) == 0 && count(line, b'|') > 0 { b'|' } else { most }
 }
 
+/// The separator of a line of data. Any row may come first and a cell may be a list, so the number
+/// of separators says nothing.
+pub fn separator_of_data(line: &str) -> u8 {
+    SEPARATORS.into_iter().find(|separator| count(line, *separator) > 0).unwrap_or(b',')
+}
+
 /// The separator that gives a row so many columns. Commas come last, since decimal numbers and the
 /// JSON in the output of Kafka's console consumer have them too.
 pub fn separator_of_row(line: &str, columns: usize) -> u8 {

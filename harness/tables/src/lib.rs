@@ -34,7 +34,7 @@ pub mod unions;
 
 pub use blocks::LINE_MAX;
 pub use head::{COLUMNS_MAX, Head, Layout};
-pub use header::separator;
+pub use header::{separator, separator_of_data};
 pub use quotes::Quotes;
 pub use row::{LazyError, Row, Visitor};
 

@@ -61,6 +61,13 @@ fn the_header_of_a_csv_file_shows_its_separator() {
         assert_eq!(rows_of("a.csv", text), "n=1 sum=2,5", "{text}");
     }
     assert_eq!(rows_of("a.csv", "n;\"a,b\"\n1;2"), "a,b=2 n=1");
+    assert_eq!(rows_of("a.csv", "n|sum\n1|2,5"), "n=1 sum=2,5");
+}
+
+#[test]
+fn a_list_in_the_first_row_of_data_does_not_choose_the_separator() {
+    let rows = rows_of("a.csv", "1,red;green;blue\n2,x");
+    assert_eq!(rows, "column_1=1 column_2=red;green;blue | column_1=2 column_2=x");
 }
 
 #[test]
