@@ -8,18 +8,37 @@ import re
 import sys
 from pathlib import Path
 
-MAIN_ITEMS = """
-    struct.Scenario struct.ServiceScenario struct.System struct.Host struct.Sink struct.Results
-    struct.Record struct.Error struct.Exploration struct.Explored struct.Registry fn.service
-    builder/struct.Fault builder/struct.Expect builder/struct.Workload history/fn.check cli/fn.main
-    strategy/trait.Strategy strategy/struct.StrategyEntry strategy/trait.ReplicaProtocol
-    strategy/struct.Replica strategy/struct.Claim operator/trait.Operator
-    operator/struct.OperatorKind
-""".split()
+MAIN_ITEMS = {
+    "struct": [
+        "Scenario",
+        "ServiceScenario",
+        "System",
+        "Host",
+        "Sink",
+        "Results",
+        "Record",
+        "Error",
+        "Exploration",
+        "Explored",
+        "Registry",
+    ],
+    "fn": ["service"],
+    "builder/struct": ["Fault", "Expect", "Workload"],
+    "cli/fn": ["main"],
+    "history/fn": ["check"],
+    "operator/struct": ["OperatorKind"],
+    "operator/trait": ["Operator"],
+    "strategy/struct": ["StrategyEntry", "Replica", "Claim"],
+    "strategy/trait": ["Strategy", "ReplicaProtocol"],
+}
 
 # What follows on a page is the implementations of traits.
-END_OF_OWN_PART = re.compile(r'id="(?:trait-impl|synthetic-impl|implementors|foreign-impls)')
-SIGNATURE = re.compile(r'<h4 class="code-header">.*?</h4>|<pre class="rust item-decl">.*?</pre>', re.DOTALL)
+END_OF_OWN_PART = re.compile(
+    r'id="(?:trait-impl|synthetic-impl|implementors|foreign-impls)'
+)
+SIGNATURE = re.compile(
+    r'<h4 class="code-header">.*?</h4>|<pre class="rust item-decl">.*?</pre>', re.DOTALL
+)
 INTERNAL_TYPE = re.compile(r'title="\w+ (aftermath_\w+::[\w:]+)"')
 
 
@@ -30,9 +49,10 @@ def own_part(page: Path) -> str:
 def main() -> int:
     api = Path(sys.argv[1]) / "aftermath"
     problems = [
-        f"{item}: add an example to its documentation"
-        for item in MAIN_ITEMS
-        if "rust-example-rendered" not in own_part(api / f"{item}.html")
+        f"{kind}.{name}: add an example to its documentation"
+        for kind, names in MAIN_ITEMS.items()
+        for name in names
+        if "rust-example-rendered" not in own_part(api / f"{kind}.{name}.html")
     ]
     for page in sorted(api.rglob("*.html")):
         signatures = "".join(SIGNATURE.findall(own_part(page)))

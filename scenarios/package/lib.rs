@@ -35,7 +35,8 @@ pub mod strategy {
     /// The parts of a [`Plan`].
     pub mod plan {
         pub use aftermath_systems::plan::{
-            ChannelPlan, EdgePlan, InstancePlan, NodePlan, OperatorPlan, Settings,
+            ChannelPlan, EdgeContract, EdgePlan, InstancePlan, NodePlan, OperatorPlan,
+            OperatorRole, Partitioning, Settings,
         };
     }
 }

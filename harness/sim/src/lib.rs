@@ -69,7 +69,7 @@ pub mod record {
         Checkpoints, Conditions, HeldBack, Loss, Overload, Reader, Restarts, TimeoutInReach,
     };
     pub use aftermath_record::evidence::Unproven;
-    pub use aftermath_record::format::coverage::RunCoverage;
+    pub use aftermath_record::format::coverage::{Covered, RunCoverage};
     pub use aftermath_record::format::step::{Step, Stepping};
     pub use aftermath_record::grounds::{Grounds, Property, Violation};
     pub use aftermath_record::history::{
@@ -77,13 +77,14 @@ pub mod record {
         LeftOutFault, NodeExits, Operation, Tenure, WhyLeftOut,
     };
     pub use aftermath_record::program_steps::{
-        CallSource, KnownAs, PointAction, ProgramSteps, ShownPoint, SourceLine, StepFault,
+        CallSource, KnownAs, PlannedFault, PlannedStep, PointAction, ProgramSteps, ShownPoint,
+        SourceLine, StepFault, SweepPlan, TimedCrash, TriedStep,
     };
     pub use aftermath_record::quantity::Number;
     pub use aftermath_record::record::{
-        BackPressure, Check, Checker, Claimed, Computer, Counts, Demanded, Disruption, Fault,
-        Guarantee, InputCounts, Overhead, PlannedStop, Recovery, Rescaling, RunIdentity, SourceLag,
-        Time, Traffic, Unreached, ValueClass, Witness,
+        BackPressure, CaseName, Check, Checker, Claimed, Computer, Counts, Demanded, Disruption,
+        Fault, Guarantee, InputCounts, Overhead, PlannedStop, Rate, Recovery, Rescaling,
+        RunIdentity, SourceLag, Time, Traffic, Unreached, ValueClass, Witness,
     };
     pub use aftermath_record::system::System;
 }

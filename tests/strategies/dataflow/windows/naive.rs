@@ -49,7 +49,7 @@ fn arrivals() -> impl Strategy<Value = Arrivals> {
                 id: DeliveryId { stream: STREAMS[channel], position: Position::of(sequence) },
                 semantic: SemanticId::default(),
                 scheduled: times[channel],
-                payload: payload.unwrap_or_else(|| Payload::Watermark),
+                payload: payload.unwrap_or(Payload::Watermark),
             });
         }
         Arrivals { channels, inputs }
