@@ -136,6 +136,9 @@ impl Release {
     /// Asserts that `list` prints every name of `names.txt`, and returns the number of lists.
     #[cfg(all(feature = "real", feature = "models", target_os = "linux"))]
     fn find_names_in_lists(&self) -> usize {
+        /// These are read as `guarantee`, as the stored scenarios that have them show.
+        const FORMER_KEYS: [&str; 3] = ["service.claims", "workload.claims", "engine.promises"];
+
         let lists = self.read("names.txt");
         for (list, names) in lists.lines().map(|line| line.split_once(' ').unwrap()) {
             let printed = self.run(&format!("list {list}")).exits(0).stdout;
@@ -143,7 +146,8 @@ impl Release {
                 .lines()
                 .filter_map(|line| line.strip_prefix("  ")?.split(' ').next())
                 .collect();
-            let missing: Vec<_> = names.split(' ').filter(|name| !listed.contains(name)).collect();
+            let is_missing = |name: &&str| !listed.contains(name) && !FORMER_KEYS.contains(name);
+            let missing: Vec<_> = names.split(' ').filter(is_missing).collect();
             assert!(missing.is_empty(), "{list}: {missing:?}");
         }
         lists.lines().count()

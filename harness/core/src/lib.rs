@@ -19,6 +19,7 @@ pub mod hosts;
 pub mod ids;
 pub mod image;
 mod injection;
+pub mod load_times;
 pub mod log_lines;
 pub mod operator;
 pub mod oversight;

@@ -4,6 +4,7 @@
 use crate::application::{ApplicationPlan, Observation};
 use crate::computing::{CHARGES_FILE, Charge, Charging, EarlierCharges, Usage};
 use crate::injection::{HostAt, HostEnd, HostFault, InjectedFault};
+use crate::load_times::LoadTimes;
 use crate::points::Points;
 use aftermath_check::{Consumers, Isolation, Model, Operation, Rules, Tenure};
 use aftermath_record::record::Computer;
@@ -104,15 +105,6 @@ pub enum Traffic {
     Workload(Workload),
     /// They send the inputs of an application, and read its outputs.
     Application(ApplicationPlan),
-}
-
-/// For how long faults can come in a run of a workload or of an application.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
-pub struct LoadTimes {
-    /// The load lasts at least this long, ns.
-    pub length_ns: Nanos,
-    /// It continues this long after the last fault has healed, ns.
-    pub after_ns: Nanos,
 }
 
 impl LoadPlan {

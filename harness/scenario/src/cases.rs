@@ -438,7 +438,7 @@ impl<'a> Multiplier<'a> {
         let layer = |(number, layer): (usize, &Alternatives)| Layer {
             table: TABLES[usize::from(number >= of_file)],
             path: layer[0].path.clone(),
-            name: former_keys::as_written(self.document, &layer[0]).to_string(),
+            name: path_as_written(self.document, &layer[0]).to_string(),
             values: layer.iter().map(|setting| value(setting).unwrap_or_default()).collect(),
         };
         let search = self.reader.search.filter(|search| search.is_of(&draft.name));
@@ -462,6 +462,15 @@ impl<'a> Multiplier<'a> {
     }
 }
 
+/// The path of one value of a matrix or a draw, with the key that the file has. The names of cases
+/// and the draws of seeds follow from it, and baselines depend on both.
+fn path_as_written<'o>(document: &Document, value: &'o Override) -> &'o str {
+    let list = value.source.rsplit_once('.').map_or("", |(list, _)| list);
+    let is_written =
+        |_: &&str| !document.source.text[document.place(list).key].contains("guarantee");
+    former_keys::former(&value.path).filter(is_written).unwrap_or(&value.path)
+}
+
 /// Name and values of one point; the first key of a matrix changes slowest.
 fn at_point(document: &Document, draft: &Draft, mut point: usize) -> (String, Vec<Override>) {
     let mut chosen = Vec::new();
@@ -475,7 +484,7 @@ fn at_point(document: &Document, draft: &Draft, mut point: usize) -> (String, Ve
     for value in &chosen {
         let words: Vec<&str> = document.written(&value.source).split_whitespace().collect();
         let text: String = words.join(" ").chars().filter(|c| !c.is_control()).collect();
-        name += &format!(", {}={text}", former_keys::as_written(document, value));
+        name += &format!(", {}={text}", path_as_written(document, value));
     }
     (name, chosen)
 }

@@ -8,7 +8,7 @@ use aftermath_core::claims::Claims;
 use aftermath_core::cluster::ClusterSpec;
 use aftermath_core::computing::EarlierCharges;
 use aftermath_core::hosts::Capabilities;
-use aftermath_core::workload::LoadTimes;
+use aftermath_core::load_times::LoadTimes;
 use aftermath_core::workload::Workload;
 use aftermath_core::{Registry, ServiceEntry};
 use aftermath_systems::protocol::Nanos;

@@ -2,8 +2,8 @@
 //! A fault at a step has no time in its scenario, so it gets the time that it had in a run.
 
 use aftermath_core::cluster::ClusterSpec;
+use aftermath_core::load_times::LoadTimes;
 use aftermath_core::workload::Burst;
-use aftermath_core::workload::LoadTimes;
 use aftermath_scenario::config::{FaultAt, FaultConfig, ServiceConfig};
 use aftermath_scenario::values::Time;
 use aftermath_systems::protocol::{MILLISECOND, Nanos, SECOND};

@@ -38,7 +38,7 @@ use aftermath_core::application::{Application, MESSAGES_MAX};
 use aftermath_core::check::Model;
 use aftermath_core::claims::Claims;
 use aftermath_core::cluster::{ClusterSpec, HOSTS_MAX};
-use aftermath_core::workload::LoadTimes;
+use aftermath_core::load_times::LoadTimes;
 use aftermath_systems::protocol::{MILLISECOND, Nanos, SECOND};
 use aftermath_tables::diagnostic::Problem;
 use serde_json::{Value, json};
