@@ -54,6 +54,10 @@ def main() -> int:
         for name in names
         if "rust-example-rendered" not in own_part(api / f"{kind}.{name}.html")
     ]
+    # This page lists the built-in operators. Without links to them, no type would look internal.
+    operators = (api / "operator/trait.Operator.html").read_text(encoding="utf-8")
+    if not INTERNAL_TYPE.search(operators):
+        problems.append("rustdoc has linked to no internal crate: run `.ci/run docs`")
     for page in sorted(api.rglob("*.html")):
         signatures = "".join(SIGNATURE.findall(own_part(page)))
         problems += [
