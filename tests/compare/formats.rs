@@ -137,6 +137,8 @@ fn exports_of_other_tools_are_read() {
         ("sep=;\nOrders in March\n\nid;value\n2;6\n3;7\n", vec![]),
         ("id,value,a|b|c|d\n2,6,\n3,7,\n", vec![]),
         ("2;6,0\n3;7\n", vec!["--observed-columns", "id,value"]),
+        ("id;value;Name, first, last\n2;6;a\n3;7;b\n", vec![]),
+        ("Name, first, last\tid\tvalue\na\t2\t6\nb\t3\t7\n", vec![]),
         ("id|value\n2|6\n3|7\n", vec![]),
         ("| id | value |\n|---:|-------|\n| 2 | 6 |\n| 3 | 7 |\n", vec![]),
         ("ID,VALUE,Time\n2,6,noon\n3,7,night\n", vec![]),
@@ -210,6 +212,10 @@ fn a_file_that_is_not_read_is_rejected_with_the_cause() {
         ),
         (b"2\t{\"m\":6}\n", &["has no header", "--observed-columns"]),
         (b"id;value\n1;0,5\n2;6.000\n", &["`6.000` is ambiguous", "write 6000 or 6,000"]),
+        (b"id;value\n1;5.000\n2;6\n", &["observed:2", "`5.000` is ambiguous"]),
+        (b"id;value\n1;5,000\n2;6.25\n", &["`5,000` is ambiguous", "write 5000 or 5.000"]),
+        (b"id;value\n1;5,000\n2;1,006.25\n", &["`5,000` is ambiguous"]),
+        (b"id,value\n1,5\n2,6\n3,7\xe9", &["observed:4", "save the file as UTF-8"]),
         (b"id,value\n1,\"5,000\"\n", &["thousands separator", "write 5.000 or 5000"]),
         (b"2,6,\nid,value,note\n1,5,\n", &["has no header"]),
         (
@@ -305,6 +311,26 @@ fn another_encoding_in_other_columns_stops_nothing() {
     ] {
         let ran = against_expected(&scratch, &scratch.write("observed", bytes));
         assert_has(&ran.exits(1).stdout, &["1 output is missing;"]);
+    }
+}
+
+#[test]
+fn other_numbers_of_a_file_with_semicolons_show_its_decimal_sign() {
+    let expected = "id,value\n1,1.25\n2,2.5\n";
+    for observed in ["1;1.250\n2;2.5\n", "1;1,250\n2;2,5\n", "1;1,250\n2;2,500\n"] {
+        assert_eq!(counts(expected, &format!("id;value\n{observed}"), &[]), [0; 5], "{observed}");
+    }
+}
+
+#[test]
+fn rows_that_are_appended_to_utf16_in_utf8_are_no_torn_line() {
+    let scratch = Scratch::new("compare-mixed-encodings");
+    let utf16 = |text: &str| Vec::from_iter(text.encode_utf16().flat_map(u16::to_le_bytes));
+    let whole = format!("\u{feff}{EXPECTED}");
+    against_expected(&scratch, &scratch.write("observed", utf16(whole.trim_end()))).exits(0);
+    for appended in ["1,5\n2,6\n", "1,50"] {
+        let observed = scratch.write("observed", [utf16(&whole), appended.into()].concat());
+        against_expected(&scratch, &observed).exits(2).complains("observed:5");
     }
 }
 

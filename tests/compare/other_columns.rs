@@ -1,6 +1,7 @@
 //! A comparison does not pass while a column differs that is neither compared nor ignored.
 
 use super::compare;
+use crate::support::{Scratch, aftermath};
 
 const EXPECTED: &str = "id,amount,offset\n1,5,70\n2,8,71\n";
 
@@ -55,4 +56,29 @@ fn a_key_that_only_a_late_row_has_is_not_overlooked() {
     assert!(told.contains("the column `refund` was not checked"), "{told}");
     assert_exits(&expected, &observed, "--value refund", 1);
     assert_exits(&expected, &observed, "--ignore refund", 0);
+}
+
+#[test]
+fn a_second_column_with_the_same_name_is_not_overlooked() {
+    let (expected, observed) = ("id,name,name\n1,a,b\n", "id,name,name\n1,a,c\n");
+    let told = assert_exits(expected, observed, "", 3);
+    assert!(told.contains("the column `name` was not checked"), "{told}");
+    assert_exits(expected, observed, "--ignore name", 0);
+}
+
+#[test]
+fn a_point_that_may_separate_thousands_is_not_read_as_a_decimal_sign() {
+    assert_exits("id;amount\n1;1\n", "id;amount\n1;1.000\n", "", 3);
+    assert_exits("id;amount\n1;1.000\n", "id;amount\n1;1.000\n", "", 0);
+}
+
+#[test]
+fn letters_that_are_not_utf8_do_not_count_as_equal() {
+    let scratch = Scratch::new("compare-other-encoding");
+    let expected = scratch.write("expected", b"id,name\n1,M\xfcller\n");
+    let observed = scratch.write("observed", b"id,name\n1,M\xf6ller\n");
+    let out = scratch.at("out");
+    let compare = ["compare", &expected, &observed, "--out", &out];
+    aftermath(&compare).exits(2).complains("column `name`: the text is not UTF-8");
+    aftermath(&[&compare[..], &["--ignore=name"]].concat()).exits(0);
 }

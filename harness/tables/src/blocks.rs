@@ -17,7 +17,7 @@ pub struct Blocks {
     /// The number of lines above it.
     pub above: u64,
     pub is_last: bool,
-    /// Whether the text may end within a character, which is then left out.
+    /// Whether the text may end within a character, which then becomes U+FFFD.
     pub may_be_torn: bool,
     /// Whether bytes that are not UTF-8 become U+FFFD, and whether one has.
     pub replaces_bytes: bool,
@@ -71,10 +71,10 @@ impl Blocks {
         }
         let new = match str::from_utf8(&self.rest[..end]) {
             Ok(new) => new.into(),
-            Err(cut) if self.may_be_torn && cut.error_len().is_none() => {
-                str::from_utf8(&self.rest[..cut.valid_up_to()]).unwrap_or_default().into()
-            }
-            Err(_) if self.replaces_bytes && !self.rest[..end].contains(&0) => {
+            Err(wrong)
+                if self.may_be_torn && wrong.error_len().is_none()
+                    || self.replaces_bytes && !self.rest[..end].contains(&0) =>
+            {
                 self.has_replaced = true;
                 String::from_utf8_lossy(&self.rest[..end])
             }

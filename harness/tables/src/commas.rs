@@ -1,21 +1,24 @@
-//! Decimal commas. In a file that has them, the point in `12.500` may separate thousands.
+//! Decimal commas. Where semicolons separate the columns, the sign in `12.500` or `12,500` may
+//! separate thousands, and only the file's other numbers can tell.
 
 use crate::diagnostic::{Diagnostic, Problem};
-use crate::meaning;
-use std::cell::OnceCell;
+use crate::{meaning, number};
+use std::cell::{Cell, OnceCell};
 
 #[derive(Default)]
 pub struct Commas {
     /// Whether semicolons separate the columns, so that a comma is the decimal sign.
     may_occur: bool,
     are_seen: bool,
-    /// The error for a number that was read before the first decimal comma.
-    doubt: OnceCell<Diagnostic>,
+    /// Whether a checked number has a point that can only be its decimal sign; the same for a comma.
+    is_decimal: [Cell<bool>; 2],
+    /// The errors for the first number such as `12.500`, and for the first such as `12,500`.
+    doubts: [OnceCell<Diagnostic>; 2],
 }
 
 impl Commas {
     /// Looks for decimal commas in the next block of a file with semicolons.
-    pub fn look(&mut self, text: &str) -> Result<(), Diagnostic> {
+    pub fn look(&mut self, text: &str) {
         let is_decimal = |cell: &str| {
             let cell = cell.trim().trim_matches('"');
             cell.contains(',')
@@ -24,30 +27,45 @@ impl Commas {
         self.may_occur = true;
         self.are_seen =
             self.are_seen || (text.contains(',') && text.split([';', '\n']).any(is_decimal));
-        self.doubt.get().filter(|_| self.are_seen).cloned().map_or(Ok(()), Err)
     }
 
-    /// Rejects an ambiguous number, now or when the first decimal comma follows.
+    /// Rejects an ambiguous number, now or in [`Commas::finish`].
     #[inline]
     pub fn check(&self, text: &str, at: impl Fn(Problem) -> Diagnostic) -> Result<(), Problem> {
-        if !self.may_occur || !is_ambiguous(text) {
+        if !self.may_occur {
             return Ok(());
         }
-        let wrong = || {
-            let message = format!("`{text}` is ambiguous, since the file has decimal commas");
-            let help = format!("write {} or {}", text.replace('.', ""), text.replace('.', ","));
-            Problem::new(message).help(help)
+        let wrong = |sign, other| {
+            let message = format!("`{text}` is ambiguous: `{sign}` may separate thousands");
+            let [whole, decimal] = ["", other].map(|with| text.replace(sign, with));
+            Problem::new(message).help(format!("write {whole} or {decimal}"))
         };
-        if self.are_seen {
-            return Err(wrong());
+        if is_grouped(text, '.') && self.are_seen {
+            return Err(wrong('.', ","));
+        } else if is_grouped(text, '.') {
+            self.doubts[0].get_or_init(|| at(wrong('.', ",")));
+        } else if is_grouped(text, ',') {
+            self.doubts[1].get_or_init(|| at(wrong(',', ".")));
+        } else if text.rfind('.') > text.rfind(',') {
+            self.is_decimal[0].update(|is| is || meaning::number(&text.replace(',', "")).is_some());
+        } else {
+            self.is_decimal[1].update(|is| is || number::with_point(text).is_some());
         }
-        self.doubt.get_or_init(|| at(wrong()));
         Ok(())
+    }
+
+    /// Rejects a number that the rest of the file has not shown to be a decimal one.
+    pub fn finish(self) -> Result<(), Diagnostic> {
+        let [point, comma] = self.doubts.map(OnceCell::into_inner);
+        let [has_points, has_commas] = self.is_decimal.map(Cell::into_inner);
+        let point = point.filter(|_| self.are_seen || !has_points);
+        point.or(comma.filter(|_| has_points && !has_commas)).map_or(Ok(()), Err)
     }
 }
 
-fn is_ambiguous(text: &str) -> bool {
-    let Some((whole, fraction)) = text.trim_start_matches('-').split_once('.') else {
+/// Whether this sign stands in a number where it could separate thousands.
+pub fn is_grouped(text: &str, sign: char) -> bool {
+    let Some((whole, fraction)) = text.trim_start_matches('-').split_once(sign) else {
         return false;
     };
     let is_group = (1..=3).contains(&whole.len()) && !whole.starts_with('0') && fraction.len() == 3;

@@ -110,14 +110,18 @@ fn no_parquet() -> Problem {
 
 fn utf16(mut bytes: Chunks, unit: fn([u8; 2]) -> u16) -> Chunks {
     let mut rest = Vec::new();
+    let mut is_line_open = false;
     Box::new(move |out| {
         if !bytes(&mut rest)? {
+            // Rows that were appended in UTF-8 read as one open line, which must not count as torn.
+            out.extend(std::mem::take(&mut is_line_open).then_some(b'\n'));
             return if rest.is_empty() { Ok(false) } else { Err(not_unicode()) };
         }
         let mut units: Vec<u16> = rest.as_chunks().0.iter().copied().map(unit).collect();
         // The second half of a surrogate pair is in the next chunk.
         units.pop_if(|last| (0xd800..0xdc00).contains(last));
         rest.drain(..2 * units.len());
+        is_line_open = units.last() != Some(&u16::from(b'\n'));
         out.extend(String::from_utf16(&units).map_err(|_| not_unicode())?.into_bytes());
         Ok(true)
     })

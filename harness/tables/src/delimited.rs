@@ -24,7 +24,7 @@ pub fn rows(
 ) -> Result<Option<usize>, Diagnostic> {
     let text = blocks.text.as_str();
     if separator == b';' {
-        scan.commas.look(text)?;
+        scan.commas.look(text);
     }
     let above = blocks.above + lines(&text.as_bytes()[..begin]);
     let columns = scan.columns.iter().map(|name| head.column(name)).collect();

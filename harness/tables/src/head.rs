@@ -60,8 +60,6 @@ pub struct Head {
     pub(super) guesses_quotes: bool,
     pub(super) may_be_torn: bool,
     pub(super) lists_later_keys: bool,
-    /// The columns whose cells must be UTF-8, if others need not.
-    pub(super) asked: Vec<String>,
     /// The columns in the names of its folders, with their values.
     pub(super) partitions: Vec<(String, String)>,
 }
@@ -85,7 +83,6 @@ impl Head {
             quotes: layout.quotes.unwrap_or_default(),
             guesses_quotes: layout.quotes.is_none(),
             may_be_torn: layout.may_be_torn,
-            asked: layout.asked.unwrap_or_default().to_vec(),
             ..Head::default()
         };
         let refused = |message: &str, help: &str| {

@@ -22,15 +22,19 @@ pub fn find(text: &str, key: &str) -> Found {
         (end - line.len(), line)
     });
     let lines: Vec<_> = lines.filter(|(_, line)| has_content(line)).take(TITLE_MAX + 2).collect();
-    let names_key = |line: &str| {
+    // A name may hold commas without quotes, as in `id;Name, first`.
+    let with_key = |line: &str| {
         let is_key = |name: &str| {
             key.split_at_checked(name.len()).is_some_and(|(start, rest)| {
                 start.eq_ignore_ascii_case(name) && (rest.is_empty() || rest.starts_with('.'))
             })
         };
-        let mut names = line.split(char::from(separator(line)));
-        !key.is_empty() && names.any(|name| is_key(name.trim().trim_matches('"')))
+        [separator(line), b';', b'\t'].into_iter().find(|separator| {
+            let mut names = line.split(char::from(*separator));
+            !key.is_empty() && names.any(|name| is_key(name.trim().trim_matches('"')))
+        })
     };
+    let separator = |line| with_key(line).unwrap_or_else(|| separator(line));
     let is_below_titles = |nth: &usize| {
         let header = lines[*nth].1;
         let cells = |line| str::split(line, char::from(separator(header))).map(str::trim);
@@ -42,7 +46,7 @@ pub fn find(text: &str, key: &str) -> Found {
         lines.get(nth + 1).is_some_and(|(_, line)| is_rule(line))
             || lines[..*nth].iter().all(|(_, line)| is_title(*line))
     };
-    let named = lines.iter().position(|(_, line)| names_key(line));
+    let named = lines.iter().position(|(_, line)| with_key(line).is_some());
     let header = lines.get(named.filter(is_below_titles).unwrap_or(0));
     let (begin, separator) = header.map_or((text.len(), b','), |(at, line)| (*at, separator(line)));
     let named = named.or_else(|| lines.iter().position(|(_, line)| line.starts_with("{\"")));

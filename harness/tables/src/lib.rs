@@ -108,7 +108,7 @@ impl Table {
     ///
     /// # Errors
     /// The file cannot be read on, or has a quote that is not closed, so that nobody knows which
-    /// lines behind it are rows.
+    /// lines behind it are rows. Or it leaves the decimal sign of a number in doubt.
     pub fn rows(mut self, columns: &[&str], go_on: Visitor) -> Result<Scanned, Diagnostic> {
         let mut scan = Scan::new(columns, &self.head);
         let mut begin = self.head.begin;
@@ -119,6 +119,7 @@ impl Table {
             self.blocks.advance(used)?;
             begin = 0;
         }
+        scan.commas.finish()?;
         let file = Path::new(&self.head.file).file_name().unwrap_or_default().display();
         let torn =
             scan.torn.map(|line| format!("Left out line {line} of {file}, which is cut off."));

@@ -1,7 +1,7 @@
 //! One row as its visitor sees it: the cells of the wanted columns, and where each is in the file.
 
 use crate::blocks::Blocks;
-use crate::commas::Commas;
+use crate::commas::{Commas, is_grouped};
 use crate::decode::SAVE_AS_UTF8;
 use crate::diagnostic::{Diagnostic, Problem};
 use crate::head::Head;
@@ -27,7 +27,6 @@ pub(super) struct Scan<'a> {
     /// The keys of JSON that the head lacks, if it asks for them.
     pub later_keys: BTreeSet<String>,
     separator: Option<u8>,
-    is_asked: Vec<bool>,
     /// The values of columns that are in the names of folders.
     partitions: Vec<Option<String>>,
     /// The cells of the present row, one behind the other, and their bounds.
@@ -44,7 +43,6 @@ impl<'a> Scan<'a> {
             torn: None,
             later_keys: BTreeSet::new(),
             separator: head.separator,
-            is_asked: columns.iter().map(|name| head.asked.iter().any(|it| it == name)).collect(),
             partitions: columns.iter().map(|name| head.partition(name).map(String::from)).collect(),
             text: String::new(),
             bounds: vec![0; columns.len() + 1],
@@ -65,11 +63,7 @@ impl<'a> Scan<'a> {
         for nth in 0..self.columns.len() {
             match cell(nth) {
                 Ok(None) => self.text.extend(self.partitions[nth].as_deref()),
-                Ok(Some(cell))
-                    if blocks.has_replaced
-                        && self.is_asked[nth]
-                        && cell.contains(char::REPLACEMENT_CHARACTER) =>
-                {
+                Ok(Some(cell)) if blocks.has_replaced && cell.contains('\u{fffd}') => {
                     let message = format!("column `{}`: the text is not UTF-8", self.columns[nth]);
                     let wrong = Problem::new(message).help(SAVE_AS_UTF8);
                     return go_on(Err(&|| blocks.at(place(nth), wrong.clone())));
@@ -112,6 +106,11 @@ impl Row<'_> {
     pub fn unambiguous(&self, nth: usize) -> Result<&str, Problem> {
         let text = self.cell(nth);
         self.scan.commas.check(text, |wrong| self.wrong(nth, wrong)).map(|()| text)
+    }
+
+    /// Whether a cell has a point that may separate thousands.
+    pub fn is_ambiguous(&self, nth: usize) -> bool {
+        self.separator() == Some(b';') && is_grouped(self.cell(nth), '.')
     }
 
     /// What separates the columns; `None`: the line is JSON.

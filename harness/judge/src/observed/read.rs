@@ -190,8 +190,9 @@ impl Reader<'_, '_> {
             }
         }
         self.batch.texts.end_row();
-        for text in (values..others).map(|nth| row.cell(nth)) {
-            let value = value(row, text).unwrap_or(text.into());
+        for (nth, text) in (values..others).map(|nth| (nth, row.cell(nth))) {
+            let value = value(row, text).ok().filter(|_| !row.is_ambiguous(nth));
+            let value = value.unwrap_or(text.into());
             self.batch.others.push(index::hash(value.as_bytes()) as u32);
         }
         let mut time = None;
