@@ -5,22 +5,10 @@
 //! The path would not do. A tracked `settings.py` may have a real token in the working tree, and
 //! git-crypt tracks a file that it has encrypted.
 
+use aftermath_core::cluster::PLAIN_VARS;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
-
-/// The variables that every deterministic run inherits. They name folders, the user and the language.
-const PLAIN_VARIABLES: [&str; 9] = [
-    "CLASSPATH",
-    "HOME",
-    "JAVA_HOME",
-    "LANG",
-    "LD_LIBRARY_PATH",
-    "NODE_PATH",
-    "PATH",
-    "PYTHONPATH",
-    "USER",
-];
 
 /// The paths that one command line of Git gets.
 const PATHS_AT_ONCE: usize = 200;
@@ -47,7 +35,7 @@ impl Share {
 
 pub fn allows_variable(shares: &[Share], name: &str) -> bool {
     let names_it = |share: &Share| matches!(share, Share::Variable(own) if own == name);
-    PLAIN_VARIABLES.contains(&name) || shares.iter().any(names_it)
+    PLAIN_VARS.contains(&name) || shares.iter().any(names_it)
 }
 
 /// Those of the files that may be shared. `here` is the scenario's folder, whose repository counts.

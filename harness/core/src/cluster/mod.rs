@@ -62,6 +62,19 @@ pub const RESERVED_VARS: &[&str] = &[
     "SEED",
 ];
 
+/// The variables that every deterministic run inherits. They name folders, the user and the language.
+pub const PLAIN_VARS: &[&str] = &[
+    "CLASSPATH",
+    "HOME",
+    "JAVA_HOME",
+    "LANG",
+    "LD_LIBRARY_PATH",
+    "NODE_PATH",
+    "PATH",
+    "PYTHONPATH",
+    "USER",
+];
+
 /// The tables `[[nodes]]`, `[client]`, `[[action]]`, `[vars]` and `[needs]`, with their defaults
 /// filled in.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]

@@ -3,7 +3,7 @@
 use super::{layout, trust};
 use crate::isolation;
 use aftermath_core::application::Application;
-use aftermath_core::cluster::{Action, ClusterSpec, RESERVED_VARS, Role};
+use aftermath_core::cluster::{Action, ClusterSpec, PLAIN_VARS, RESERVED_VARS, Role};
 use aftermath_core::image::Unpacked;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -26,19 +26,6 @@ const REMOVED: &[&str] = &[
     "TMP",
     "TMPDIR",
     "XDG_RUNTIME_DIR",
-];
-
-/// The variables that a deterministic run inherits in any case.
-const STABLE: &[&str] = &[
-    "CLASSPATH",
-    "HOME",
-    "JAVA_HOME",
-    "LANG",
-    "LD_LIBRARY_PATH",
-    "NODE_PATH",
-    "PATH",
-    "PYTHONPATH",
-    "USER",
 ];
 
 /// The variables that all hosts have in common.
@@ -126,7 +113,7 @@ pub fn inherited(spec: &ClusterSpec) -> Variables {
             !REMOVED.contains(&name.as_str()) && !name.to_ascii_lowercase().ends_with("_proxy")
         })
         .filter(|(name, _)| {
-            !spec.deterministic || STABLE.contains(&&**name) || named.contains(&**name)
+            !spec.deterministic || PLAIN_VARS.contains(&&**name) || named.contains(&**name)
         })
         .collect()
 }
