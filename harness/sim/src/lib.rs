@@ -97,6 +97,7 @@ pub mod builder {
     pub use crate::scenario::workload::Workload;
     pub use aftermath_record::quantity::Quantity;
     pub use aftermath_record::record::ValueClass;
+    /// Whether outputs are lost, duplicated, both or neither.
     pub use aftermath_scenario::config::DeliveryWord as Delivery;
 }
 

@@ -4,6 +4,7 @@
 mod report;
 
 use crate::Error;
+use aftermath_judge::record::quote;
 use aftermath_record::record::{CaseResult, Record, Status};
 use aftermath_record::summary::Report;
 use aftermath_record::timeline::TracedRun;
@@ -44,10 +45,15 @@ impl Results {
         let mut records = outcome.records;
         // The command `aftermath` does not know strategies of this program, the test does.
         let thread = std::thread::current();
-        let test = thread.name().filter(|name| *name != "main").unwrap_or_default();
+        let command = match thread.name() {
+            Some("main") | None => {
+                let words = std::env::args_os().map(|word| quote(&word.to_string_lossy()));
+                Vec::from_iter(words).join(" ")
+            }
+            Some(test) => format!("cargo test {test}"),
+        };
         for record in &mut records {
-            let line = format!("AFTERMATH_SEED={} cargo test {test}", record.run.seed);
-            record.replay = line.trim_end().to_string();
+            record.replay = format!("AFTERMATH_SEED={} {command}", record.run.seed);
         }
         Results { records, cases: outcome.cases, scenario, timelines: outcome.timelines }
     }

@@ -1,4 +1,4 @@
-//! The `tokio::fs` API, simulated within a run of [`Service`](crate::Service).
+//! The `tokio::fs` API, simulated within a run of a service.
 //!
 //! Each host has its own disk, which starts empty. A process crash loses no flushed write, because
 //! the page cache survives it. A power loss keeps only a random part of what was not fsynced:

@@ -1,4 +1,4 @@
-//! The `tokio::net` API, simulated within a run of [`Service`](crate::Service).
+//! The `tokio::net` API, simulated within a run of a service.
 //!
 //! A service that imports its sockets from `aftermath_net::net` instead of `tokio::net` can be
 //! tested, and runs in production as before. The sockets have those methods of tokio's that clients

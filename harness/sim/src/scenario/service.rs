@@ -22,8 +22,7 @@ use std::ops::Range;
 use std::sync::Arc;
 use std::time::Duration;
 
-/// Defines a service that scenario files can name. The entry has no variants and no summary; set
-/// them like this:
+/// Defines a service that scenario files can name, without variants or a summary.
 ///
 /// ```no_run
 /// # use aftermath_sim as aftermath;

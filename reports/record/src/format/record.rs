@@ -202,8 +202,6 @@ pub struct RunIdentity {
     /// `real`, and clusters in virtual time `deterministic`. `aftermath compare` writes `observed`:
     /// there `case` and `strategy` are the two files, and the record has no seed, fault, time, cost
     /// or `replay`.
-    ///
-    /// The constants are [`BOTH`], [`SERVICE`], [`REAL`], [`DETERMINISTIC`] and [`OBSERVED`].
     #[serde(default = "events")]
     pub world: String,
     /// Reserved for numbering several runs of one seed; aftermath does not write it.
@@ -238,7 +236,7 @@ impl RunIdentity {
 pub struct Record {
     /// The version of the format that this line was written with.
     ///
-    /// The current one is [`FORMAT_VERSION`].
+    /// The version of the file format.
     pub format_version: u32,
     /// The scenario, case, strategy and seed of the run.
     #[serde(flatten)]
@@ -523,7 +521,7 @@ fn current() -> u32 {
 pub struct CaseResult {
     /// The version of the format that this line was written with.
     ///
-    /// The current one is [`FORMAT_VERSION`].
+    /// The version of the file format.
     #[serde(default = "current")]
     pub format_version: u32,
     /// The name of the scenario.
