@@ -45,9 +45,12 @@ pub fn as_utf8(bytes: &[u8]) -> Cow<'_, [u8]> {
     }
 }
 
+/// With `has_rows`, the last line of UTF-16 gets a line end, so that it never counts as torn: rows
+/// that were appended in UTF-8 read as one open line.
+///
 /// # Errors
 /// If the start of the stream cannot be read, or is no text.
-pub(super) fn chunks(stream: impl Read + 'static) -> Result<Chunks, Problem> {
+pub(super) fn chunks(stream: impl Read + 'static, has_rows: bool) -> Result<Chunks, Problem> {
     let mut stream: Box<dyn Read> = Box::new(stream);
     let mut failed: fn(io::Error) -> Problem = |error| Problem::new(error.to_string());
     let mut start = Vec::new();
@@ -76,7 +79,7 @@ pub(super) fn chunks(stream: impl Read + 'static) -> Result<Chunks, Problem> {
     };
     let bytes = after(start, Box::new(move |out| read(&mut stream, out).map_err(failed)));
     line_feeds(match unit {
-        Some(unit) => utf16(bytes, unit),
+        Some(unit) => utf16(bytes, unit, has_rows),
         None => bytes,
     })
 }
@@ -108,12 +111,11 @@ fn no_parquet() -> Problem {
     Problem::new("the file is Parquet, which this build does not read").help(help)
 }
 
-fn utf16(mut bytes: Chunks, unit: fn([u8; 2]) -> u16) -> Chunks {
+fn utf16(mut bytes: Chunks, unit: fn([u8; 2]) -> u16, has_rows: bool) -> Chunks {
     let mut rest = Vec::new();
     let mut is_line_open = false;
     Box::new(move |out| {
         if !bytes(&mut rest)? {
-            // Rows that were appended in UTF-8 read as one open line, which must not count as torn.
             out.extend(std::mem::take(&mut is_line_open).then_some(b'\n'));
             return if rest.is_empty() { Ok(false) } else { Err(not_unicode()) };
         }
@@ -121,7 +123,7 @@ fn utf16(mut bytes: Chunks, unit: fn([u8; 2]) -> u16) -> Chunks {
         // The second half of a surrogate pair is in the next chunk.
         units.pop_if(|last| (0xd800..0xdc00).contains(last));
         rest.drain(..2 * units.len());
-        is_line_open = units.last() != Some(&u16::from(b'\n'));
+        is_line_open = has_rows && units.last() != Some(&u16::from(b'\n'));
         out.extend(String::from_utf16(&units).map_err(|_| not_unicode())?.into_bytes());
         Ok(true)
     })

@@ -70,6 +70,7 @@ pub(super) fn chunks(
     path: &Path,
     progress: &Progress,
     asked: Option<&[String]>,
+    has_rows: bool,
 ) -> Result<Chunks, Unread> {
     let stream: Box<dyn Read> = if path == Path::new(STDIN) {
         Box::new(io::stdin())
@@ -83,7 +84,8 @@ pub(super) fn chunks(
         }
         Box::new(file)
     };
-    decode::chunks(Watched(stream, progress.clone())).map_err(|wrong| content(path, wrong))
+    decode::chunks(Watched(stream, progress.clone()), has_rows)
+        .map_err(|wrong| content(path, wrong))
 }
 
 fn too_large(max: u64) -> String {
@@ -109,7 +111,7 @@ pub fn text(path: &Path, max: u64) -> Result<String, Unread> {
     if size(path).is_some_and(|size| size > max) {
         return Err(Unread::File(whole(&name, too_large(max))));
     }
-    let mut chunks = chunks(path, &Progress::start(&name, size(path)), Some(&[]))?;
+    let mut chunks = chunks(path, &Progress::start(&name, size(path)), Some(&[]), false)?;
     let mut bytes = Vec::new();
     while chunks(&mut bytes).map_err(|wrong| content(path, wrong))? {
         if bytes.len() as u64 > max {

@@ -48,7 +48,7 @@ impl Files {
         asked: Option<&[String]>,
     ) -> Option<Result<(Part, Chunks), Unread>> {
         let part = self.parts.next()?;
-        Some(chunks(&part.path, &self.progress, asked).map(|chunks| (part, chunks)))
+        Some(chunks(&part.path, &self.progress, asked, true).map(|chunks| (part, chunks)))
     }
 }
 

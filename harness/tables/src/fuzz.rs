@@ -31,7 +31,7 @@ pub fn tables(data: &[u8]) {
     let may_be_torn = data.len() % 7 < 4;
     let asked = (data.len() % 11 < 6).then_some(&names[..]);
     let layout = Layout { quotes, may_be_torn, asked, ..Layout::new("id", &[]) };
-    if let Ok(chunks) = decode::chunks(Cursor::new(data.to_vec())) {
+    if let Ok(chunks) = decode::chunks(Cursor::new(data.to_vec()), true) {
         let rows = read(chunks, Layout { columns, ..layout });
         let lines = rows.iter().filter(|(_, row)| row.is_ok()).map(|(line, _)| *line);
         assert!(lines.clone().is_sorted(), "{rows:?}");
