@@ -56,10 +56,12 @@ impl Commas {
 
     /// Rejects a number that the rest of the file has not shown to be a decimal one.
     pub fn finish(self) -> Result<(), Diagnostic> {
-        let [point, comma] = self.doubts.map(OnceCell::into_inner);
         let [has_points, has_commas] = self.is_decimal.map(Cell::into_inner);
-        let point = point.filter(|_| self.are_seen || !has_points);
-        point.or(comma.filter(|_| has_points && !has_commas)).map_or(Ok(()), Err)
+        match self.doubts.map(OnceCell::into_inner) {
+            [Some(point), _] if self.are_seen || !has_points => Err(point),
+            [_, Some(comma)] if has_points && !has_commas => Err(comma),
+            _ => Ok(()),
+        }
     }
 }
 

@@ -191,7 +191,7 @@ impl Reader<'_, '_> {
         }
         self.batch.texts.end_row();
         for (nth, text) in (values..others).map(|nth| (nth, row.cell(nth))) {
-            let value = value(row, text).ok().filter(|_| !row.is_ambiguous(nth));
+            let value = if row.is_ambiguous(nth) { None } else { value(row, text).ok() };
             let value = value.unwrap_or(text.into());
             self.batch.others.push(index::hash(value.as_bytes()) as u32);
         }
