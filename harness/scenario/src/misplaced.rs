@@ -1,31 +1,22 @@
 //! Errors for keys of clusters and workloads in files about something else.
 
+use crate::service::nodes;
 use crate::settings::Settings;
 use aftermath_tables::diagnostic::Problem;
 use std::fmt;
 
 /// The keys of a run that only clusters have.
-const CLUSTER_KEYS: &[&str] = &[
-    "nodes",
-    "client",
-    "action",
-    "vars",
-    "needs",
-    "pass_through",
-    "here",
-    "deterministic",
-    "computing",
-    "observe_leaders",
-    "observe_steps",
-    "needs_operator",
-];
+fn cluster_keys() -> impl Iterator<Item = &'static &'static str> {
+    let shared = ["system", "workload", "fault", "faults", "drain_within"];
+    nodes::KEYS.iter().filter(move |key| !shared.contains(key) && !APPLICATION_KEYS.contains(key))
+}
 
 /// The tables of clusters with servers, and of applications.
 pub const APPLICATION_KEYS: &[&str] = &["servers", "inputs", "outputs", "discovered"];
 
 /// Rejects the keys of clusters and workloads in a file about strategies.
 pub fn reject_workload(settings: &Settings) {
-    for key in CLUSTER_KEYS.iter().chain(&["workload"]) {
+    for key in cluster_keys().chain(&["workload"]) {
         if let Some(error) = settings.get(key).and_then(|_| misplaced(key, "a dataflow")) {
             settings.key_error(key, error);
         }
@@ -54,7 +45,7 @@ pub fn misplaced(key: &str, subject: impl fmt::Display) -> Option<Problem> {
         ),
         "inputs" => ("applications", "did you mean `input`?"),
         "outputs" | "discovered" => ("applications", "remove it: the outputs are known without it"),
-        _ if key == "servers" || CLUSTER_KEYS.contains(&key) => {
+        _ if key == "servers" || cluster_keys().any(|own| *own == key) => {
             ("clusters", "remove it, or add [[nodes]]")
         }
         _ => return None,

@@ -3,26 +3,18 @@
 
 use super::declaration::{Alias, Checker, DataType, FinalRead, Jepsen, Keys, Replicas, Settings};
 use crate::checkers::transactions::Objects;
-use crate::function::{Argument, Function, Functions, Role, Shape};
+use crate::function::Shape;
 use crate::history::Operation;
 use crate::transaction::{Action, accesses};
 use crate::value::Value;
 use crate::verdict::AnomalyKind;
-use crate::workload::transactions::{Transactions, access, final_reads_of_all_keys};
+use crate::workload::transactions::{FUNCTIONS, Transactions, access, final_reads_of_all_keys};
 use std::collections::BTreeMap;
 
 pub(super) static DATA_TYPE: DataType = DataType {
     name: "list-append",
     summary: "txn: a list of [\"append\", key, value] and [\"r\", key, list]",
-    functions: Functions::new(&[
-        Function {
-            name: "txn",
-            role: Role::Transaction,
-            argument: Argument::Any,
-            shape: Shape::Update,
-        },
-        Function { name: "final", role: Role::Final, argument: Argument::Any, shape: Shape::Query },
-    ]),
+    functions: FUNCTIONS,
     keys: Keys::Several,
     settings: Settings::NONE,
     initial: None,

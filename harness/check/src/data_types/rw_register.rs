@@ -4,22 +4,14 @@ use super::declaration::{
     Alias, Checker, DataType, FinalRead, Initial, Jepsen, Keys, Replicas, Settings,
 };
 use crate::checkers::transactions::Objects;
-use crate::function::{Argument, Function, Functions, Role, Shape};
+use crate::function::Shape;
 use crate::value::Value;
-use crate::workload::transactions::{Transactions, access, final_reads_of_all_keys};
+use crate::workload::transactions::{FUNCTIONS, Transactions, access, final_reads_of_all_keys};
 
 pub(super) static DATA_TYPE: DataType = DataType {
     name: "rw-register",
     summary: "txn: a list of [\"w\", key, value] and [\"r\", key, value]",
-    functions: Functions::new(&[
-        Function {
-            name: "txn",
-            role: Role::Transaction,
-            argument: Argument::Any,
-            shape: Shape::Update,
-        },
-        Function { name: "final", role: Role::Final, argument: Argument::Any, shape: Shape::Query },
-    ]),
+    functions: FUNCTIONS,
     keys: Keys::Several,
     settings: Settings::NONE,
     initial: Some(Initial::Any),

@@ -4,11 +4,10 @@ use super::declaration::{Checker, DataType, FinalRead, Jepsen, Keys, Replicas, S
 use crate::checkers::findings::{Findings, Violation};
 use crate::checkers::part::Part;
 use crate::function::{Argument, Function, Functions, Role, Shape};
-use crate::history::Call;
 use crate::options::CheckOptions;
 use crate::value::Value;
 use crate::verdict::AnomalyKind;
-use crate::workload::{Draws, Turn, Workload};
+use crate::workload::Only;
 use std::collections::BTreeMap;
 
 pub(super) static DATA_TYPE: DataType = DataType {
@@ -25,31 +24,13 @@ pub(super) static DATA_TYPE: DataType = DataType {
     initial: None,
     final_read: FinalRead::None,
     checker: Checker::Own(check),
-    workload: || Box::new(Calls),
+    workload: || Box::new(Only("generate")),
     jepsen: Jepsen { aliases: &[], repeats_updates: false, ends_with_reads: false },
     anomalies: &[AnomalyKind::Duplicated],
     lost_writes: None,
     replicas: Replicas::ReadOnce,
     shows_total_loss: false,
 };
-
-/// Only asks for ids.
-#[derive(Clone, Debug)]
-struct Calls;
-
-impl Workload for Calls {
-    fn next(&mut self, draws: &mut Draws, turn: Turn) -> Call {
-        self.write(draws, turn.client)
-    }
-
-    fn write(&mut self, _: &mut Draws, _: u64) -> Call {
-        Call::new("generate", ())
-    }
-
-    fn recovery_write(&mut self, draws: &mut Draws, client: u64) -> Call {
-        self.write(draws, client)
-    }
-}
 
 const REISSUED: Violation = Violation {
     kind: AnomalyKind::Duplicated,

@@ -28,6 +28,24 @@ pub(crate) trait Workload:
     fn observe(&mut self, _draws: &Draws, _operation: &Operation) {}
 }
 
+/// Always calls this function, without an argument.
+#[derive(Clone, Debug)]
+pub(crate) struct Only(pub &'static str);
+
+impl Workload for Only {
+    fn next(&mut self, draws: &mut Draws, turn: Turn) -> Call {
+        self.write(draws, turn.client)
+    }
+
+    fn write(&mut self, _: &mut Draws, _: u64) -> Call {
+        Call::new(self.0, ())
+    }
+
+    fn recovery_write(&mut self, draws: &mut Draws, client: u64) -> Call {
+        self.write(draws, client)
+    }
+}
+
 /// What a workload chooses the next call of the load by.
 #[derive(Clone, Copy)]
 pub(crate) struct Turn {

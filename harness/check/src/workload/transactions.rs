@@ -2,8 +2,19 @@
 
 use super::draws::Draws;
 use super::{Turn, Workload};
+use crate::function::{Argument, Function, Functions, Role, Shape};
 use crate::history::Call;
 use crate::value::Value;
+
+pub(crate) const FUNCTIONS: Functions = Functions::new(&[
+    Function {
+        name: "txn",
+        role: Role::Transaction,
+        argument: Argument::Any,
+        shape: Shape::Update,
+    },
+    Function { name: "final", role: Role::Final, argument: Argument::Any, shape: Shape::Query },
+]);
 
 /// The writes to one key before a fresh key replaces it. A read of a list returns them all.
 const WRITES_PER_KEY: u32 = 32;

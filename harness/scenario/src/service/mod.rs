@@ -11,7 +11,7 @@ mod entries;
 mod faults;
 mod image_logins;
 mod images;
-mod nodes;
+pub(crate) mod nodes;
 mod options;
 mod plain_values;
 mod rabbitmq_image;

@@ -14,11 +14,24 @@ use aftermath_core::final_phase::{FinalPhase, Step};
 use aftermath_core::hosts::{HostFault, HostPlace, HostsPlan, Survey};
 use aftermath_core::seed::{Draw, Seed};
 use aftermath_core::workload::{Client, LoadPlan, LongOutage, Recorded};
-use aftermath_units::{MILLISECOND, Nanos};
+use aftermath_units::{MILLISECOND, Nanos, SECOND};
 use std::mem::{ManuallyDrop, take};
 use std::time::Duration;
 
-const SECOND: Nanos = 1000 * MILLISECOND;
+/// The plan of the hosts under a workload, whose calls take the place of inputs.
+pub(super) fn without_inputs(plan: &LoadPlan, faults: Vec<HostFault>) -> HostsPlan {
+    HostsPlan {
+        variant: plan.variant.clone(),
+        seed: plan.seed,
+        inputs: Vec::new(),
+        latency_ns: plan.latency_ns,
+        faults,
+        patience_ns: plan.timeout_ns,
+        quiet_ns: SECOND,
+        default_drain: true,
+        longest_ns: Nanos::MAX,
+    }
+}
 
 /// Runs the workload of a plan once, and records its history.
 ///
@@ -93,18 +106,8 @@ impl<'p> Run<'p> {
         for group in &system.clients {
             hosts.extend(clients.add(group, Duration::from_nanos(plan.timeout_ns)));
         }
-        let without_inputs = HostsPlan {
-            variant: plan.variant.clone(),
-            seed: plan.seed,
-            inputs: Vec::new(),
-            latency_ns: plan.latency_ns,
-            faults: plan.faults.iter().map(|fault| with_marks(fault, &hosts)).collect(),
-            patience_ns: plan.timeout_ns,
-            quiet_ns: SECOND,
-            default_drain: true,
-            longest_ns: Nanos::MAX,
-        };
-        let mut world = World::new(hosts, without_inputs, progress, points)?;
+        let faults = plan.faults.iter().map(|fault| with_marks(fault, &hosts)).collect();
+        let mut world = World::new(hosts, without_inputs(&plan, faults), progress, points)?;
         world.load_until = u64::MAX;
         world.log.lock().must_reach.extend(system.must_reach);
         let workload = plan.workload();

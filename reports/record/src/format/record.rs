@@ -235,8 +235,6 @@ impl RunIdentity {
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Record {
     /// The version of the format that this line was written with.
-    ///
-    /// The version of the file format.
     pub format_version: u32,
     /// The scenario, case, strategy and seed of the run.
     #[serde(flatten)]
@@ -520,8 +518,6 @@ fn current() -> u32 {
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct CaseResult {
     /// The version of the format that this line was written with.
-    ///
-    /// The version of the file format.
     #[serde(default = "current")]
     pub format_version: u32,
     /// The name of the scenario.

@@ -5,14 +5,14 @@
 //! with those of a run that has written other data.
 
 use super::super::clients::Clients;
+use super::super::workload::without_inputs;
 use super::super::{World, ms, nodes};
 use super::{ControlPlan, Message, START_MS, Survivor, has_payload};
 use crate::System;
 use crate::watch::Progress;
 use aftermath_core::check::{Call, LosableStore, Operation, survives_total_loss};
-use aftermath_core::hosts::HostsPlan;
 use aftermath_core::workload::{LoadPlan, Workload};
-use aftermath_units::{MILLISECOND, Nanos, SECOND};
+use aftermath_units::MILLISECOND;
 use std::mem::ManuallyDrop;
 use std::time::Duration;
 
@@ -36,20 +36,9 @@ pub(super) fn survivor(
     for group in &system.clients {
         hosts.extend(clients.add(group, Duration::from_nanos(plan.timeout_ns)));
     }
-    let without_inputs = HostsPlan {
-        variant: plan.variant.clone(),
-        seed: plan.seed,
-        inputs: Vec::new(),
-        latency_ns: plan.latency_ns,
-        faults: Vec::new(),
-        patience_ns: plan.timeout_ns,
-        quiet_ns: SECOND,
-        default_drain: true,
-        longest_ns: Nanos::MAX,
-    };
     // The process ends with the run, so nothing has to be taken down.
     let mut store = ManuallyDrop::new(Store {
-        world: World::new(hosts, without_inputs, progress, None)?,
+        world: World::new(hosts, without_inputs(plan, Vec::new()), progress, None)?,
         clients,
         mocks,
         start_ms: ms(plan.start_ns).max(START_MS),
