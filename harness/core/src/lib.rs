@@ -32,6 +32,7 @@ pub mod source_lines;
 pub mod start;
 pub mod stopped;
 pub mod survival;
+pub mod this_program;
 pub mod units;
 pub mod workload;
 

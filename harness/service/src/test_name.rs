@@ -3,6 +3,7 @@
 //! libtest and nextest name the thread of a test after the test, so that name usually selects it.
 //! A thread of tokio, as in `spawn_blocking`, does not know which test it works for.
 
+use aftermath_core::this_program::{is_path, is_test_program};
 use std::backtrace::Backtrace;
 use std::ffi::OsString;
 use std::sync::mpsc::channel;
@@ -22,7 +23,6 @@ const UNKNOWN_TEST: &str = "the service is described on a thread of tokio, whose
 
 /// The task of tokio that this thread runs, unless the thread is that of a test or of `main`.
 pub(crate) fn task_on_pool() -> Option<tokio::task::Id> {
-    let is_path = |name: &str| name.chars().all(|c| c.is_alphanumeric() || "_:#".contains(c));
     tokio::task::try_id().filter(|_| !thread::current().name().is_some_and(is_path))
 }
 
@@ -51,15 +51,6 @@ fn for_thread(name: Option<&str>) -> Vec<OsString> {
         }
         _ => env::args_os().skip(1).collect(),
     }
-}
-
-/// Cargo runs tests under a name that ends with a hash, and programs under their own. The folder of
-/// the tests depends on the version of Cargo.
-fn is_test_program() -> bool {
-    let program = env::current_exe().unwrap_or_default();
-    let name = program.file_name().unwrap_or_default().to_string_lossy();
-    let is_hash = |text: &str| text.len() == 16 && text.chars().all(|c| c.is_ascii_hexdigit());
-    name.rsplit_once('-').is_some_and(|(_, end)| is_hash(end))
 }
 
 /// The name of the thread that drives the current runtime, if that has no workers.
@@ -99,12 +90,4 @@ fn is_listed(test: &str) -> bool {
     let Some(program) = env::current_exe().ok().filter(|_| is_test_program()) else { return false };
     let list = std::process::Command::new(program).args(["--list", "--exact", test]).output();
     list.is_ok_and(|list| list.stdout.starts_with(format!("{test}: ").as_bytes()))
-}
-
-#[cfg(test)]
-mod tests {
-    #[test]
-    fn the_tests_that_this_cargo_builds_are_recognised() {
-        assert!(super::is_test_program());
-    }
 }

@@ -4,6 +4,7 @@
 mod report;
 
 use crate::Error;
+use aftermath_core::this_program::{is_path, is_test_program};
 use aftermath_judge::record::quote;
 use aftermath_record::record::{CaseResult, Record, Status};
 use aftermath_record::summary::Report;
@@ -45,7 +46,7 @@ impl Results {
         let mut records = outcome.records;
         // The command `aftermath` does not know strategies of this program, the test does.
         let thread = std::thread::current();
-        let command = match thread.name() {
+        let command = match thread.name().filter(|name| is_test_program() && is_path(name)) {
             Some("main") | None => {
                 let words = std::env::args_os().map(|word| quote(&word.to_string_lossy()));
                 Vec::from_iter(words).join(" ")
