@@ -7,7 +7,7 @@
 mod operator_inputs;
 
 use aftermath_systems::operator::{Operator, OperatorClass, Outputs, Span, StatePart};
-use aftermath_systems::operators::{Sample, samples};
+use aftermath_systems::operators::{Padded, Sample, samples};
 use aftermath_systems::protocol::{MILLISECOND, Nanos, Payload, Positions, StreamId, Tuple};
 use operator_inputs::{Emitted, Lcg, arriving, feed, kept, received, run, run_at, stream, streams};
 use std::collections::BTreeSet;
@@ -108,6 +108,17 @@ fn every_operator_is_of_the_class_that_it_declares() {
             assert!(slots.concat().len() > 20, "{name}: the probe barely touches it");
             assert_eq!(class_of(empty.as_ref(), &streams), empty.class(), "{name}, seed {seed}");
         }
+    }
+}
+
+#[test]
+fn a_larger_state_changes_nothing_that_an_operator_declares() {
+    let declared = |it: &dyn Operator| {
+        let outputs = (it.class(), it.has_aggregates(), it.derives_outputs(), it.fans_out());
+        (outputs, it.span(), it.closes_every(), it.closing_phase(), it.is_split_by_key())
+    };
+    for Sample { name, operator, .. } in samples() {
+        assert_eq!(declared(&*operator), declared(&Padded::new(operator, 9)), "{name}");
     }
 }
 

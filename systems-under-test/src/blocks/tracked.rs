@@ -2,9 +2,10 @@
 //! saves or restores the operator.
 
 use crate::context::Cx;
-use crate::operator::{Extent, Operator, OperatorClass, Outputs, Span, State, StatePart};
+use crate::operator::{Extent, Operator, OperatorClass, Outputs, Span, State};
+use crate::operators::wrapper::describe_inner;
 use crate::plan::Plan;
-use crate::protocol::{InstanceId, Nanos, Positions, StreamId, Tuple};
+use crate::protocol::{InstanceId, Nanos, StreamId, Tuple};
 use crate::provenance::{AdditionId, Aggregate, Content, Journal, Producer, Tracker};
 use std::rc::Rc;
 
@@ -132,6 +133,8 @@ impl Clone for Tracked {
 }
 
 impl Operator for Tracked {
+    describe_inner!();
+
     fn apply(&mut self, now: Nanos, input: &Tuple, out: &mut Outputs) {
         self.handle(now, Some(input), out, |inner, out| inner.apply(now, input, out));
     }
@@ -182,55 +185,7 @@ impl Operator for Tracked {
         self.tracker.as_ref().map(|tracker| tracker.aggregates())
     }
 
-    fn has_aggregates(&self) -> bool {
-        self.inner.has_aggregates()
-    }
-
-    fn wakes_at(&self) -> Option<Nanos> {
-        self.inner.wakes_at()
-    }
-
-    fn state(&mut self) -> Vec<&mut dyn StatePart> {
-        self.inner.state()
-    }
-
-    fn entries_held(&self) -> usize {
-        self.inner.entries_held()
-    }
-
-    fn is_split_by_key(&self) -> bool {
-        self.inner.is_split_by_key()
-    }
-
     fn resize_padding(&mut self, numerator: u64, denominator: u64) {
         self.inner.resize_padding(numerator, denominator);
-    }
-
-    fn needs(&self, received: &Positions) -> Positions {
-        self.inner.needs(received)
-    }
-
-    fn span(&self) -> Span {
-        self.inner.span()
-    }
-
-    fn closes_every(&self) -> Option<Nanos> {
-        self.inner.closes_every()
-    }
-
-    fn closing_phase(&self) -> Nanos {
-        self.inner.closing_phase()
-    }
-
-    fn class(&self) -> OperatorClass {
-        self.inner.class()
-    }
-
-    fn fans_out(&self) -> bool {
-        self.inner.fans_out()
-    }
-
-    fn digest(&self) -> u64 {
-        self.inner.digest()
     }
 }

@@ -36,6 +36,7 @@ mod timeout_window;
 mod tumbling_window;
 mod union;
 mod windowed_join;
+pub(crate) mod wrapper;
 
 pub use arrival_union::ArrivalUnion;
 pub use clock_window::ClockWindow;

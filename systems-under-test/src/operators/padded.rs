@@ -1,8 +1,9 @@
 //! An operator whose state is modelled as larger than it is.
 
+use super::wrapper::describe_inner;
 use crate::event_clock::EventClock;
-use crate::operator::{InputChannel, Operator, OperatorClass, Outputs, Span, State, StatePart};
-use crate::protocol::{Nanos, Positions, StreamId, Tuple};
+use crate::operator::{InputChannel, Operator, Outputs, State};
+use crate::protocol::{Nanos, StreamId, Tuple};
 
 /// Behaves as the operator inside, but every full snapshot has more entries. A delta has the share
 /// of them that has changed, which grows with the event time of the inputs since the last cut.
@@ -47,6 +48,8 @@ impl Clone for Padded {
 }
 
 impl Operator for Padded {
+    describe_inner!();
+
     fn snapshot(&mut self) -> State {
         self.cut();
         let state = self.inner.snapshot();
@@ -79,24 +82,12 @@ impl Operator for Padded {
         self.inner.streams_ended(now, ended, out);
     }
 
-    fn wakes_at(&self) -> Option<Nanos> {
-        self.inner.wakes_at()
-    }
-
     fn wake(&mut self, now: Nanos, out: &mut Outputs) {
         self.inner.wake(now, out);
     }
 
     fn end(&mut self, out: &mut Outputs) {
         self.inner.end(out);
-    }
-
-    fn entries_held(&self) -> usize {
-        self.inner.entries_held()
-    }
-
-    fn state(&mut self) -> Vec<&mut dyn StatePart> {
-        self.inner.state()
     }
 
     fn restore(&mut self, state: &State) {
@@ -113,43 +104,11 @@ impl Operator for Padded {
         self.inner.apply_delta(delta);
     }
 
-    fn is_split_by_key(&self) -> bool {
-        self.inner.is_split_by_key()
-    }
-
     fn add_keys(&mut self, state: &State, keep: &dyn Fn(u32) -> bool) {
         self.inner.add_keys(state, keep);
     }
 
     fn resize_padding(&mut self, numerator: u64, denominator: u64) {
         self.entries = self.given_entries.saturating_mul(numerator) / denominator;
-    }
-
-    fn needs(&self, received: &Positions) -> Positions {
-        self.inner.needs(received)
-    }
-
-    fn span(&self) -> Span {
-        self.inner.span()
-    }
-
-    fn has_aggregates(&self) -> bool {
-        self.inner.has_aggregates()
-    }
-
-    fn derives_outputs(&self) -> bool {
-        self.inner.derives_outputs()
-    }
-
-    fn class(&self) -> OperatorClass {
-        self.inner.class()
-    }
-
-    fn fans_out(&self) -> bool {
-        self.inner.fans_out()
-    }
-
-    fn digest(&self) -> u64 {
-        self.inner.digest()
     }
 }
