@@ -213,6 +213,8 @@ fn a_file_that_is_not_read_is_rejected_with_the_cause() {
         (b"2\t{\"m\":6}\n", &["has no header", "--observed-columns"]),
         (b"id;value\n1;0,5\n2;6.000\n", &["`6.000` is ambiguous", "write 6000 or 6,000"]),
         (b"id;value\n1;5.000\n2;6\n", &["observed:2", "`5.000` is ambiguous"]),
+        (b"id;value\n1;+5.000\n2;6\n", &["`+5.000` is ambiguous"]),
+        (b"id;value\n1;5.000\n;6\n3;7.5\n", &["observed:3", "the cell is empty"]),
         (b"id;value\n1;5,000\n2;6.25\n", &["`5,000` is ambiguous", "write 5000 or 5.000"]),
         (b"id;value\n1;5,000\n2;1,006.25\n", &["`5,000` is ambiguous"]),
         (b"id,value\n1,5\n2,6\n3,7\xe9", &["observed:4", "save the file as UTF-8"]),
@@ -237,6 +239,18 @@ fn a_file_that_is_not_read_is_rejected_with_the_cause() {
     ] {
         let ran = against_expected(&scratch, &scratch.write("observed", bytes));
         assert_has(&ran.exits(2).stderr, said);
+    }
+}
+
+#[test]
+fn only_its_own_column_shows_the_decimal_sign_of_a_number() {
+    let values = ["--value", "a,b"];
+    let expected = "id,a,b\n1,1,2.5\n2,3.25,3.5\n";
+    for observed in ["id;a;b\n1;1.000;2.5\n", "id;a;b\n1;1,000;2.5\n2;3;3,5\n"] {
+        assert_has(&compare(expected, observed, &values).exits(2).stderr, &["000` is ambiguous"]);
+    }
+    for observed in ["id;a;b\n1;1.000;2.5\n2;3.25;3.5\n", "id;a;b\n1;1,000;2.5\n2;3,25;3.5\n"] {
+        assert_eq!(counts(expected, observed, &values), [0; 5], "{observed}");
     }
 }
 

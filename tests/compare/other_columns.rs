@@ -64,12 +64,63 @@ fn a_second_column_with_the_same_name_is_not_overlooked() {
     let told = assert_exits(expected, observed, "", 3);
     assert!(told.contains("the column `name` was not checked"), "{told}");
     assert_exits(expected, observed, "--ignore name", 0);
+    assert_exits("id,name\n1,a\n", observed, "", 3);
 }
 
 #[test]
 fn a_point_that_may_separate_thousands_is_not_read_as_a_decimal_sign() {
     assert_exits("id;amount\n1;1\n", "id;amount\n1;1.000\n", "", 3);
     assert_exits("id;amount\n1;1.000\n", "id;amount\n1;1.000\n", "", 0);
+}
+
+/// The spellings of numbers below a million, given in thousandths, as programs write them between
+/// semicolons.
+const SPELLINGS: [fn(u32) -> String; 5] = [
+    |it| (f64::from(it) / 1e3).to_string(),
+    |it| format!("{:+.3}", f64::from(it) / 1e3),
+    |it| (f64::from(it) / 1e3).to_string().replace('.', ","),
+    |it| grouped(it, '.', ","),
+    |it| grouped(it, ',', "."),
+];
+
+fn grouped(thousandths: u32, between_groups: char, decimal_sign: &str) -> String {
+    let mut text = (f64::from(thousandths) / 1e3).to_string().replace('.', decimal_sign);
+    if thousandths >= 1_000_000 {
+        text.insert(1, between_groups);
+    }
+    text
+}
+
+#[test]
+fn no_spelling_makes_a_number_equal_a_thousand_times_itself() {
+    for (nth, spell) in SPELLINGS.into_iter().enumerate() {
+        for (small, large) in [(1_000, 1_000_000), (1_125, 1_125_000)] {
+            let file = |number| {
+                format!("id;amount;version\n1;{};2.5\n2;{};3\n", spell(number), spell(500))
+            };
+            let plain =
+                |number| format!("id,amount,version\n1,{},2.5\n2,0.5,3\n", SPELLINGS[0](number));
+            for options in [&["--value", "amount,version"][..], &[]] {
+                for (expected, observed) in
+                    [(plain(small), file(large)), (plain(large), file(small))]
+                {
+                    assert_ne!(compare(&expected, &observed, options).code, Some(0), "{observed}");
+                }
+                // The first three have no separators of thousands.
+                if nth < 3 {
+                    compare(&plain(small), &file(small), options).exits(0);
+                }
+            }
+        }
+    }
+}
+
+#[test]
+fn a_repeated_id_leaves_the_same_doubt_about_a_point() {
+    let expected = "id;amount\n1;1.000\n1;7\n";
+    assert_exits(expected, "id;amount\n1;7\n1;1.000\n", "", 0);
+    let told = assert_exits(expected, "id;amount\n1;7\n1;1\n", "", 3);
+    assert!(told.contains("the column `amount` was not checked"), "{told}");
 }
 
 #[test]
@@ -81,4 +132,7 @@ fn letters_that_are_not_utf8_do_not_count_as_equal() {
     let compare = ["compare", &expected, &observed, "--out", &out];
     aftermath(&compare).exits(2).complains("column `name`: the text is not UTF-8");
     aftermath(&[&compare[..], &["--ignore=name"]].concat()).exits(0);
+    // Nobody has asked for the column `time`, so it need not be readable.
+    let dated = scratch.write("dated", b"id,time\n1,3. M\xe4rz\n");
+    aftermath(&["compare", &dated, &dated, "--out", &out]).exits(0);
 }

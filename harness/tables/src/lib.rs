@@ -57,6 +57,8 @@ pub struct Table {
 pub struct Scanned {
     /// Which of the wanted columns some row has, even if it is empty or null there.
     pub found: Vec<bool>,
+    /// Which of them have a number whose sign may separate thousands, for all that the file shows.
+    pub is_in_doubt: Vec<bool>,
     /// A warning that the last line was cut off, and left out.
     pub torn: Option<String>,
     /// After [`Table::list_later_keys`], some of the keys of JSON that the first lines lack.
@@ -119,11 +121,11 @@ impl Table {
             self.blocks.advance(used)?;
             begin = 0;
         }
-        scan.commas.finish()?;
+        let is_in_doubt = scan.commas.finish()?;
         let file = Path::new(&self.head.file).file_name().unwrap_or_default().display();
         let torn =
             scan.torn.map(|line| format!("Left out line {line} of {file}, which is cut off."));
-        Ok(Scanned { found: scan.found, torn, later_keys: scan.later_keys })
+        Ok(Scanned { found: scan.found, is_in_doubt, torn, later_keys: scan.later_keys })
     }
 
     /// Visits the rows of the present block. Returns where they end, unless the visitor stopped.

@@ -1,7 +1,7 @@
 //! One row as its visitor sees it: the cells of the wanted columns, and where each is in the file.
 
 use crate::blocks::Blocks;
-use crate::commas::{Commas, is_grouped};
+use crate::commas::Commas;
 use crate::decode::SAVE_AS_UTF8;
 use crate::diagnostic::{Diagnostic, Problem};
 use crate::head::Head;
@@ -39,7 +39,7 @@ impl<'a> Scan<'a> {
         Scan {
             columns,
             found: vec![false; columns.len()],
-            commas: Commas::default(),
+            commas: Commas::new(columns.len()),
             torn: None,
             later_keys: BTreeSet::new(),
             separator: head.separator,
@@ -63,11 +63,6 @@ impl<'a> Scan<'a> {
         for nth in 0..self.columns.len() {
             match cell(nth) {
                 Ok(None) => self.text.extend(self.partitions[nth].as_deref()),
-                Ok(Some(cell)) if blocks.has_replaced && cell.contains('\u{fffd}') => {
-                    let message = format!("column `{}`: the text is not UTF-8", self.columns[nth]);
-                    let wrong = Problem::new(message).help(SAVE_AS_UTF8);
-                    return go_on(Err(&|| blocks.at(place(nth), wrong.clone())));
-                }
                 Ok(Some(cell)) => {
                     self.found[nth] = true;
                     self.text += &cell;
@@ -105,12 +100,25 @@ impl Row<'_> {
     #[inline]
     pub fn unambiguous(&self, nth: usize) -> Result<&str, Problem> {
         let text = self.cell(nth);
-        self.scan.commas.check(text, |wrong| self.wrong(nth, wrong)).map(|()| text)
+        self.scan.commas.check(nth, text, |wrong| self.wrong(nth, wrong)).map(|()| text)
     }
 
-    /// Whether a cell has a point that may separate thousands.
-    pub fn is_ambiguous(&self, nth: usize) -> bool {
-        self.separator() == Some(b';') && is_grouped(self.cell(nth), '.')
+    /// The sign that may separate thousands in a cell: 0 for a point, 1 for a comma. Unlike
+    /// [`Row::unambiguous`], this leaves a doubt to [`Scanned::is_in_doubt`](crate::Scanned).
+    #[inline]
+    pub fn doubtful_sign(&self, nth: usize) -> Option<usize> {
+        self.scan.commas.note(nth, self.cell(nth))
+    }
+
+    /// # Errors
+    /// If one of so many first cells is not UTF-8, which `Layout::asked` allows in a file.
+    #[inline]
+    pub fn check_encoding(&self, cells: usize) -> Result<(), Diagnostic> {
+        let mut cells = 0..if self.blocks.has_replaced { cells } else { 0 };
+        let Some(nth) = cells.find(|nth| self.cell(*nth).contains('\u{fffd}')) else {
+            return Ok(());
+        };
+        Err(self.wrong(nth, Problem::new("the text is not UTF-8").help(SAVE_AS_UTF8)))
     }
 
     /// What separates the columns; `None`: the line is JSON.

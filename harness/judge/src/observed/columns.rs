@@ -95,9 +95,7 @@ impl<'a> Request<'a> {
         let others = expected.map_or_else(Vec::new, |expected| {
             let names = BTreeSet::from_iter(expected.head.all());
             let others = names.into_iter().filter(|name| self.is_other(name));
-            // Only the first of two columns with one name could be read, so both stay unchecked.
-            let others = others.take(OTHERS_MAX).filter(|name| expected.head.count(name) == 1);
-            others.map(str::to_string).collect()
+            others.take(OTHERS_MAX).map(str::to_string).collect()
         });
         let all = [0, 1].map(|side| {
             let column = |option: &str, name: &str, is_required: bool| Column {

@@ -115,7 +115,8 @@ pub fn compare(request: &Request, claim: Option<Guarantee>) -> Result<Comparison
         bytes
     })?;
     let all_others = expected.all_columns.iter().filter(|name| request.is_other(name));
-    let doubts = others.doubts(all_others.map(String::as_str));
+    let doubts =
+        others.doubts(all_others.map(String::as_str), [&expected.unclear, &observed.unclear]);
     drop(others);
     let mut warnings = Vec::new();
     if only_ids {

@@ -15,6 +15,19 @@ const NAMED_MAX: usize = 20;
 /// Bytes for a cell: its hash, and its entry among those of repeated ids.
 const CELL: usize = 12;
 
+/// The bits of a cell's hash that tell which sign in its number may separate thousands.
+const SIGNS: u64 = 0b11;
+
+/// What a file leaves unclear about a column.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Unclear {
+    Nothing,
+    /// `1.000` may be 1 or 1000, so it is only known to equal `1.000`.
+    DecimalSign,
+    /// Several columns have its name, and only the first is read.
+    Name,
+}
+
 #[derive(Clone, Copy, PartialEq)]
 enum Id {
     Unique,
@@ -25,7 +38,8 @@ enum Id {
 
 pub struct Others {
     names: Vec<String>,
-    differs: Vec<bool>,
+    /// For each column, the bits in which the hashes of its cells differ.
+    differences: Vec<u64>,
     /// The cells of the first expected rows.
     cells: Vec<u32>,
     cells_max: usize,
@@ -36,8 +50,15 @@ pub struct Others {
     repeated: Vec<u64>,
 }
 
+/// The hash of a cell with this value.
+pub fn cell(value: &str, doubtful_sign: Option<usize>) -> u32 {
+    (hash(value.as_bytes()) & !SIGNS) as u32 | doubtful_sign.map_or(0, |sign| 1 << sign)
+}
+
 fn key(row: u32, column: usize, cell: u32) -> u64 {
-    hash([row, column as u32, cell].map(u32::to_le_bytes).as_flattened())
+    let key =
+        hash([row, column as u32, cell & !(SIGNS as u32)].map(u32::to_le_bytes).as_flattened());
+    key & !SIGNS | u64::from(cell) & SIGNS
 }
 
 impl Others {
@@ -45,7 +66,7 @@ impl Others {
         let rows = budget.limit / 4 / (CELL * names.len().max(1)) as u64;
         Others {
             names: names.to_vec(),
-            differs: vec![false; names.len()],
+            differences: vec![0; names.len()],
             cells: Vec::new(),
             cells_max: usize::try_from(rows * names.len() as u64).unwrap_or(usize::MAX),
             has_all: true,
@@ -97,28 +118,40 @@ impl Others {
         for (cells, row) in cells.chunks(width.max(1)).zip(rows) {
             let Some(row) = row.filter(|row| (*row as usize) < kept) else { continue };
             let id = self.ids.get(row as usize).copied().unwrap_or(Id::Unique);
-            for (nth, differs) in
-                self.differs.iter_mut().enumerate().filter(|(_, differs)| !**differs)
+            for (nth, bits) in
+                self.differences.iter_mut().enumerate().filter(|(_, bits)| **bits <= SIGNS)
             {
-                *differs = match id {
-                    Id::Unique => self.cells[row as usize * width + nth] != cells[nth],
+                *bits |= match id {
+                    Id::Unique => u64::from(self.cells[row as usize * width + nth] ^ cells[nth]),
                     Id::Repeated => {
-                        self.repeated.binary_search(&key(row, nth, cells[nth])).is_err()
+                        let key = key(row, nth, cells[nth]);
+                        let next = self.repeated.partition_point(|known| *known < key);
+                        let around = self.repeated[next.saturating_sub(1)..].iter().take(2);
+                        around.fold(u64::MAX, |bits, known| bits.min(known ^ key))
                     }
-                    Id::Unknown => false,
+                    Id::Unknown => 0,
                 };
             }
         }
     }
 
     /// Why the outputs are not known to be equal in the other columns, as reasons of a record. `all` has
-    /// every such column, also those that were not read.
-    pub fn doubts<'n>(&self, all: impl Iterator<Item = &'n str>) -> Vec<String> {
-        let differing = self.names.iter().zip(&self.differs).filter(|(_, differs)| **differs);
+    /// every such column, also those that were not read. `unclear` is that of both sides.
+    pub fn doubts<'n>(
+        &self,
+        all: impl Iterator<Item = &'n str>,
+        unclear: [&[Unclear]; 2],
+    ) -> Vec<String> {
+        let differing = self.names.iter().zip(&self.differences).filter(|(_, bits)| **bits > SIGNS);
         let differing = Vec::from_iter(differing.map(|(name, _)| name.as_str()));
+        let is_clear = |nth: usize| match unclear[0][nth].max(unclear[1][nth]) {
+            Unclear::Nothing => true,
+            Unclear::DecimalSign => self.differences[nth] == 0,
+            Unclear::Name => false,
+        };
         let is_settled = |name: &str| {
             let nth = self.names.binary_search_by(|known| known.as_str().cmp(name));
-            nth.is_ok_and(|nth| self.has_all || self.differs[nth])
+            nth.is_ok_and(|nth| self.differences[nth] > SIGNS || self.has_all && is_clear(nth))
         };
         let unchecked = Vec::from_iter(all.filter(|name| !is_settled(name)));
         let mut doubts = Vec::new();

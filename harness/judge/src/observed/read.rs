@@ -2,8 +2,8 @@
 
 use super::budget::{Budget, ROWS_MAX};
 use super::columns::Columns;
-use super::index;
 use super::listing::Listing;
+use super::others::{self, Unclear};
 use super::texts::{BEHIND_ID, BETWEEN, Texts};
 use aftermath_core::hash::TraceHash;
 use aftermath_record::words::{amount, plural};
@@ -43,6 +43,8 @@ pub struct Read {
     pub has_values: bool,
     /// The names of the columns in all of its rows and files, if they were to be listed.
     pub all_columns: BTreeSet<String>,
+    /// For each of the other columns, what keeps it from being read with certainty.
+    pub unclear: Vec<Unclear>,
     /// A warning that lines above a header were skipped.
     pub titles: Option<String>,
     /// Other warnings about what was left out.
@@ -76,6 +78,7 @@ impl<'a> Input<'a> {
             hash: TraceHash::default(),
             found: vec![false; columns.value.len()],
             all_columns: BTreeSet::new(),
+            unclear: vec![Unclear::Nothing; columns.others.len()],
         };
         let mut titles = None;
         for table in self.first.map(Ok).into_iter().chain(self.rest) {
@@ -83,7 +86,7 @@ impl<'a> Input<'a> {
             titles = titles.or_else(|| title_warning(&table));
             reader.read(table)?;
         }
-        let Reader { mut listing, mut hash, found, mut notes, all_columns, .. } = reader;
+        let Reader { mut listing, mut hash, found, mut notes, all_columns, unclear, .. } = reader;
         if notes.len() > NOTES_MAX + 1 {
             let more = notes.drain(NOTES_MAX..).count();
             notes.push(format!("And {more} more such warnings."));
@@ -97,7 +100,8 @@ impl<'a> Input<'a> {
         }
         listing.sort().iter().for_each(|row| row.hash(&mut hash));
         let hash = format!("{:016x}", hash.finish());
-        Ok(Read { listing, has_values: found.contains(&true), all_columns, titles, notes, hash })
+        let has_values = found.contains(&true);
+        Ok(Read { listing, has_values, all_columns, unclear, titles, notes, hash })
     }
 }
 
@@ -122,6 +126,7 @@ struct Reader<'r, 's> {
     /// Whether some file has each column of the value.
     found: Vec<bool>,
     all_columns: BTreeSet<String>,
+    unclear: Vec<Unclear>,
 }
 
 impl Reader<'_, '_> {
@@ -133,6 +138,7 @@ impl Reader<'_, '_> {
         let names: Vec<&str> = names.map(String::as_str).collect();
         let is_named: Vec<bool> =
             value.iter().map(|column| table.head.count(&column.name) > 0).collect();
+        let is_repeated = Vec::from_iter(others.iter().map(|name| table.head.count(name) > 1));
         let file = table.head.file.clone();
         if table.head.guesses_backslashes() {
             let name = Path::new(&file).file_name().unwrap_or_default().display();
@@ -147,14 +153,21 @@ impl Reader<'_, '_> {
         }
         self.listing.begin_file(&file);
         let mut result = Ok(());
-        let Scanned { found, torn, later_keys } = table.rows(&names, &mut |row| {
+        let scanned = table.rows(&names, &mut |row| {
             match row.map_err(|error| error()).and_then(|row| self.add(row, has_time, &file)) {
                 Ok(()) => return true,
                 Err(wrong) => result = Err(wrong),
             }
             false
-        })?;
-        result?;
+        });
+        let Scanned { found, is_in_doubt, torn, later_keys } = result.and(scanned)?;
+        for (nth, unclear) in self.unclear.iter_mut().enumerate() {
+            if is_repeated[nth] {
+                *unclear = Unclear::Name;
+            } else if is_in_doubt[id.len() + value.len() + nth] {
+                *unclear = Unclear::DecimalSign.max(*unclear);
+            }
+        }
         self.notes.extend(torn);
         self.all_columns.extend(later_keys);
         for (nth, all) in self.found.iter_mut().enumerate() {
@@ -167,6 +180,7 @@ impl Reader<'_, '_> {
         let ids = self.columns.id.len();
         let values = ids + self.columns.value.len();
         let others = values + self.columns.others.len();
+        row.check_encoding(others)?;
         let out = &mut self.batch.texts.buffer;
         for nth in 0..ids {
             if row.cell(nth).is_empty() {
@@ -191,9 +205,8 @@ impl Reader<'_, '_> {
         }
         self.batch.texts.end_row();
         for (nth, text) in (values..others).map(|nth| (nth, row.cell(nth))) {
-            let value = if row.is_ambiguous(nth) { None } else { value(row, text).ok() };
-            let value = value.unwrap_or(text.into());
-            self.batch.others.push(index::hash(value.as_bytes()) as u32);
+            let value = value(row, text).unwrap_or(text.into());
+            self.batch.others.push(others::cell(&value, row.doubtful_sign(nth)));
         }
         let mut time = None;
         if has_time && !self.ignores_times {

@@ -212,19 +212,20 @@ fn of_csv(table: Table) -> Result<Vec<Fields>, Diagnostic> {
     let names: Vec<&str> = head.names.iter().map(String::as_str).collect();
     let mut rows: Vec<Vec<String>> = Vec::new();
     let mut error = None;
-    table.rows(&names, &mut |row| {
+    let scanned = table.rows(&names, &mut |row| {
         match row.map_err(|describe| describe()).and_then(|row| texts(row, names.len())) {
             Ok(texts) => rows.push(texts),
             Err(found) => error = Some(found),
         }
         error.is_none() && rows.len() <= MESSAGES_MAX
-    })?;
+    });
     if let Some(mut error) = error {
         if names.len() == 1 {
             error.help = Some(format!("{HEADER_HELP}, and quote any field with a comma"));
         }
         return Err(error);
     }
+    scanned?;
     let has_decimal_commas = head.separator == Some(b';');
     let mut cells: Vec<Vec<(String, Cell)>> = vec![Vec::new(); rows.len()];
     for (index, name) in names.iter().enumerate() {
