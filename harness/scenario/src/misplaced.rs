@@ -1,14 +1,38 @@
 //! Errors for keys of clusters and workloads in files about something else.
 
-use crate::service::nodes;
 use crate::settings::Settings;
 use aftermath_tables::diagnostic::Problem;
 use std::fmt;
 
+/// The keys of a run that clusters have.
+pub const CLUSTER_KEYS: &[&str] = &[
+    "system",
+    "nodes",
+    "servers",
+    "inputs",
+    "outputs",
+    "discovered",
+    "client",
+    "action",
+    "vars",
+    "needs",
+    "pass_through",
+    "here",
+    "deterministic",
+    "computing",
+    "observe_leaders",
+    "observe_steps",
+    "needs_operator",
+    "workload",
+    "fault",
+    "faults",
+    "drain_within",
+];
+
 /// The keys of a run that only clusters have.
 fn cluster_keys() -> impl Iterator<Item = &'static &'static str> {
     let shared = ["system", "workload", "fault", "faults", "drain_within"];
-    nodes::KEYS.iter().filter(move |key| !shared.contains(key) && !APPLICATION_KEYS.contains(key))
+    CLUSTER_KEYS.iter().filter(move |key| !shared.contains(key) && !APPLICATION_KEYS.contains(key))
 }
 
 /// The tables of clusters with servers, and of applications.

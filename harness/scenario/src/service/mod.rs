@@ -11,7 +11,7 @@ mod entries;
 mod faults;
 mod image_logins;
 mod images;
-pub(crate) mod nodes;
+mod nodes;
 mod options;
 mod plain_values;
 mod rabbitmq_image;
@@ -32,7 +32,7 @@ use crate::document::Document;
 use crate::faults::service_swarm;
 use crate::formulas::written;
 use crate::input::{self, Consumer};
-use crate::misplaced::{APPLICATION_KEYS, misplaced};
+use crate::misplaced::{APPLICATION_KEYS, CLUSTER_KEYS, misplaced};
 use crate::pipeline::given;
 use crate::run::Reader;
 use crate::sections::{Network, Service};
@@ -338,7 +338,7 @@ fn refuse_keys(reader: &Reader, settings: &mut Settings) {
     let (known, has_workload) = match subject {
         Subject::Service => (KEYS, settings.get("workload").is_some()),
         Subject::Engine => (engine::KEYS, false),
-        Subject::Cluster | Subject::Application => (nodes::KEYS, true),
+        Subject::Cluster | Subject::Application => (CLUSTER_KEYS, true),
     };
     if has_workload {
         reject_input(settings);

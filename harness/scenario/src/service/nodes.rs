@@ -16,31 +16,6 @@ use serde_json::Value;
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
-/// The keys of a run that clusters have.
-pub const KEYS: &[&str] = &[
-    "system",
-    "nodes",
-    "servers",
-    "inputs",
-    "outputs",
-    "discovered",
-    "client",
-    "action",
-    "vars",
-    "needs",
-    "pass_through",
-    "here",
-    "deterministic",
-    "computing",
-    "observe_leaders",
-    "observe_steps",
-    "needs_operator",
-    "workload",
-    "fault",
-    "faults",
-    "drain_within",
-];
-
 /// The longest name of a role. A host name has at most 63 characters.
 const ROLE_MAX: usize = 32;
 
