@@ -10,7 +10,7 @@ const MISLEADING: i64 = 1_000;
 /// The distance from the top of a label to its first base line.
 const ASCENT: i32 = 11;
 /// The distances from its point at which a label is tried.
-const GAPS: [i32; 8] = [MARKER + 1, MARKER + 5, 20, 26, 34, 44, 58, 74];
+const GAPS: [i32; 10] = [MARKER + 1, MARKER + 5, 20, 26, 34, 44, 58, 74, 94, 118];
 /// From this distance on, a label has a line to its point.
 const LEADER_MIN: i32 = 20;
 
@@ -33,18 +33,30 @@ pub(super) struct Place {
     has_leader: bool,
 }
 
+impl Place {
+    /// Draws the line from a point to its label, if the place needs one.
+    pub fn lead(&self, scene: &mut Scene, at: Pixel, colour: Colour) {
+        if self.has_leader {
+            scene.line(&[leader(at, self.area)[0], nearest(self.area, at)], colour, 1);
+        }
+    }
+}
+
+#[derive(Clone)]
 pub(super) struct Placer {
     inside: Rect,
     font_size: u32,
     /// Markers and earlier labels, which no label covers.
     pub solid: Vec<Rect>,
-    /// Curves and leaders, which the label of a point avoids if it can.
+    /// Curves, which the label of a point avoids if it can.
     pub lines: Vec<Rect>,
+    /// The lines from points to their labels, which no label covers.
+    leaders: Vec<Rect>,
 }
 
 impl Placer {
     pub fn new(inside: Rect, font_size: u32) -> Placer {
-        Placer { inside, font_size, solid: Vec::new(), lines: Vec::new() }
+        Placer { inside, font_size, solid: Vec::new(), lines: Vec::new(), leaders: Vec::new() }
     }
 
     /// Draws a label on blank paper, at the first free place. Places are on its base line.
@@ -115,16 +127,16 @@ impl Placer {
         }
         leader(at, area).iter().any(|dot| {
             self.solid[markers..].iter().any(|text| nearest(*text, *dot) == *dot)
-                || others.clone().any(|other| distance(*other, *dot) < f64::from(MARKER))
+                || others.clone().any(|other| distance(*other, *dot) < f64::from(MARKER + 5))
         })
     }
 
-    /// Draws the line from a point to its label, if the place needs one.
-    pub fn lead(&mut self, scene: &mut Scene, at: Pixel, place: Place, colour: Colour) {
+    /// Keeps further labels off the place of the label of a point, and off the line to it.
+    pub fn take(&mut self, at: Pixel, place: Place) {
+        self.solid.push(place.area);
         if place.has_leader {
             let dots = leader(at, place.area);
-            scene.line(&[dots[0], nearest(place.area, at)], colour, 1);
-            self.lines.extend(dots.iter().map(|(x, y)| Rect(x - 3, y - 3, x + 3, y + 3)));
+            self.leaders.extend(dots.iter().map(|(x, y)| Rect(x - 3, y - 3, x + 3, y + 3)));
         }
     }
 
@@ -139,7 +151,7 @@ impl Placer {
 
     fn is_free(&self, place: Rect) -> bool {
         place.overlap(self.inside) == place.overlap(place)
-            && self.solid.iter().all(|other| other.overlap(place) == 0)
+            && self.solid.iter().chain(&self.leaders).all(|other| other.overlap(place) == 0)
     }
 
     /// The space to the left and to the right of a text.

@@ -11,6 +11,8 @@ use crate::style::{self, MARKER, PAPER, SMALL, TEXT};
 
 /// The most labels of each kind, names and values, for which a place is sought.
 const LABELS_MAX: usize = 60;
+/// The most curves whose names are placed again in another order.
+const REARRANGED_MAX: usize = 8;
 /// The most points of a curve at which its name is tried.
 const TRIED_MAX: usize = 6;
 /// A name is better at an end of its curve, by this cost of a [`Place`].
@@ -48,25 +50,15 @@ pub(super) fn draw<'p, 'a>(
     };
     let mut unlabelled = Vec::new();
     let mut rest = Vec::new();
-    for (nth, curve) in curves.iter().enumerate() {
-        // Remarks about a whole curve stand once, below its name.
-        let is_uniform = curve.iter().all(|cluster| cluster[0].remarks == curve[0][0].remarks);
-        let tried =
-            curve.iter().enumerate().rev().take(if nth < LABELS_MAX { TRIED_MAX } else { 0 });
-        let places = tried.filter_map(|(at, cluster)| {
-            let lines = named(cluster, is_uniform, room);
-            let place = find(placer, cluster, &lines)?;
-            let is_inner = at > 0 && at + 1 < curve.len();
-            Some((place.cost + if is_inner { INNER_COST } else { 0 }, at, place, lines))
-        });
-        let best = places.min_by_key(|(cost, ..)| *cost);
-        match &best {
-            Some((_, at, place, lines)) => write(scene, placer, curve[*at], *place, lines),
+    let names = arrange(placer, &curves, room, &find);
+    for (curve, name) in curves.iter().zip(&names) {
+        match name {
+            Some(name) => write(scene, placer, curve[name.cluster], name.place, &name.lines),
             None => unlabelled.push(&curve[0][0]),
         }
         let others = curve.iter().enumerate();
-        let others = others.filter(|(at, _)| best.as_ref().is_none_or(|best| best.1 != *at));
-        rest.extend(others.map(|(_, cluster)| (*cluster, !is_uniform)));
+        let others = others.filter(|(at, _)| name.as_ref().is_none_or(|name| name.cluster != *at));
+        rest.extend(others.map(|(_, cluster)| (*cluster, !is_uniform(curve))));
     }
     rest.sort_by_key(|(cluster, _)| !has_pick(cluster));
     for (nth, (cluster, with_remarks)) in rest.into_iter().enumerate() {
@@ -81,6 +73,68 @@ pub(super) fn draw<'p, 'a>(
         }
     }
     unlabelled
+}
+
+/// The label with the name of a curve.
+struct Name {
+    /// The place of its cluster in the curve.
+    cluster: usize,
+    place: Place,
+    lines: Vec<Line>,
+    cost: i64,
+}
+
+/// Finds the best place for the label of a cluster.
+type Find<'f> = dyn Fn(&Placer, Cluster<'_, '_>, &[Line]) -> Option<Place> + 'f;
+
+/// Finds a place for the name of each curve. The first names may take the only room of a later one,
+/// so that one then gets to choose first, until all have a place or the attempts are used up.
+fn arrange(
+    placer: &Placer,
+    curves: &[Vec<Cluster<'_, '_>>],
+    room: i32,
+    find: &Find,
+) -> Vec<Option<Name>> {
+    let mut order: Vec<usize> = (0..curves.len().min(LABELS_MAX)).collect();
+    let mut best: Option<(usize, Vec<Option<Name>>)> = None;
+    let attempts = if curves.len() <= REARRANGED_MAX { 2 * curves.len() } else { 1 };
+    for _ in 0..attempts {
+        let mut placer = placer.clone();
+        let mut names: Vec<Option<Name>> = curves.iter().map(|_| None).collect();
+        for &nth in &order {
+            names[nth] = name(&placer, &curves[nth], room, find);
+            if let Some(name) = &names[nth] {
+                placer.take(curves[nth][name.cluster][0].at, name.place);
+            }
+        }
+        let missing = names.iter().filter(|name| name.is_none()).count();
+        let unplaced = order.iter().position(|nth| names[*nth].is_none());
+        if best.as_ref().is_none_or(|(fewest, _)| missing < *fewest) {
+            best = Some((missing, names));
+        }
+        let Some(unplaced @ 1..) = unplaced else { break };
+        order[..=unplaced].rotate_right(1);
+    }
+    best.map_or_else(Vec::new, |(_, names)| names)
+}
+
+/// The best label for a curve that cannot be taken for that of another point.
+fn name(placer: &Placer, curve: &[Cluster<'_, '_>], room: i32, find: &Find) -> Option<Name> {
+    let mut names = Vec::new();
+    for (at, cluster) in curve.iter().enumerate().rev().take(TRIED_MAX) {
+        let lines = named(cluster, is_uniform(curve), room);
+        if let Some(place) = find(placer, cluster, &lines).filter(|place| !place.misleads) {
+            let is_inner = at > 0 && at + 1 < curve.len();
+            let cost = place.cost + if is_inner { INNER_COST } else { 0 };
+            names.push(Name { cluster: at, place, lines, cost });
+        }
+    }
+    names.into_iter().min_by_key(|name| name.cost)
+}
+
+/// Whether all remarks are about the whole curve. They then stand once, below its name.
+fn is_uniform(curve: &[Cluster<'_, '_>]) -> bool {
+    curve.iter().all(|cluster| cluster[0].remarks == curve[0][0].remarks)
 }
 
 fn clusters<'p, 'a>(curve: &'p [Placed<'a>]) -> Vec<Cluster<'p, 'a>> {
@@ -151,6 +205,6 @@ fn write(
     };
     scene.rect(Rect(area.0 + 1, area.1 + 2, area.2 - 1, area.3 - 2), PAPER);
     text::write(scene, (x, area.1), anchor, lines);
-    placer.solid.push(area);
-    placer.lead(scene, at, place, style::text_colour(of[0].dot.entry.series));
+    placer.take(at, place);
+    place.lead(scene, at, style::text_colour(of[0].dot.entry.series));
 }
