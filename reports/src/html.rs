@@ -27,7 +27,8 @@ use aftermath_terminal::failure::Failure;
 use aftermath_terminal::fields::{Field, Role, Table, means, means_and_ranges};
 use aftermath_terminal::guarantees::GuaranteeCosts;
 use aftermath_terminal::headline::{drawn_verdicts, faults, headline};
-use aftermath_terminal::phases::{PHASES, Phases};
+use aftermath_terminal::phases::{PHASES, Phases, REFILL};
+use aftermath_terminal::review::{self, Review};
 use aftermath_terminal::steps::steps;
 use aftermath_terminal::systems::{Systems, has_model, scenario_title};
 use aftermath_terminal::worst::{self, WorstRun};
@@ -105,6 +106,7 @@ pub(crate) fn fill(template: &str, values: Value) -> Result<String, RenderError>
         ("report.html", include_str!("../templates/report.html")),
         ("comparison.html", include_str!("../templates/comparison.html")),
         ("guarantees.html", include_str!("../templates/guarantees.html")),
+        ("review.html", include_str!("../templates/review.html")),
         ("history.html", include_str!("../templates/history.html")),
         ("outputs.html", include_str!("../templates/outputs.html")),
         ("swept.html", include_str!("../templates/swept.html")),
@@ -154,6 +156,8 @@ fn scenario(rows: &[Row], report: &Report) -> Result<Value, RenderError> {
     Ok(context! {
         guarantees => Serde(guarantees),
         guarantees_lead,
+        review => Serde(Review::of(rows).map(Review::tables)),
+        review_titles => vec![review::TITLE, review::MONTH_TITLE],
         faults => faults(rows),
         verdicts => drawn_verdicts(rows),
         coverage => covered.map(coverage).collect::<Vec<_>>(),
@@ -321,6 +325,8 @@ fn phases(row: &Row) -> Vec<Field> {
             if phases.is_unfinished {
                 catch_up.lines[0].text.insert_str(0, "> ");
             }
+            let refill = format!("then {} to {REFILL}", words::time(phases.refill));
+            catch_up.lines.extend((phases.refill > 0.0).then(|| refill.into()));
         }
     }
     for field in &mut fields {

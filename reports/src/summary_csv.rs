@@ -29,6 +29,8 @@ pub fn render(rows: &[Row]) -> String {
             true
         } else if only_applications || quantity.is_application_only() {
             false
+        } else if quantity.is_monthly() {
+            rows.iter().any(Row::has_month)
         } else if quantity.is_history_only() {
             has_histories
         } else {

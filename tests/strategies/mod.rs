@@ -6,6 +6,7 @@ mod back_pressure;
 mod calibration;
 mod checkpoints;
 mod dataflow;
+mod designs;
 mod determinism;
 mod disorder;
 mod downtime;

@@ -284,6 +284,7 @@ fn any_fault() -> impl Strategy<Value = FaultConfig> {
                 for_ns,
                 draws,
                 is_optional: false,
+                per_month: None,
             })
         },
     )

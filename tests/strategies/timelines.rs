@@ -73,7 +73,8 @@ fn only_a_strategy_that_replays_asks_for_inputs_and_recomputes() {
         let recomputes = timeline.phases.iter().any(|phase| phase.name == "recomputing");
         assert_eq!(recomputes, replays, "{strategy}");
         for shown in timeline.phases.iter().map(phases::name) {
-            assert!(PHASES.iter().any(|(_, name)| shown.starts_with(name)), "no bar has {shown}");
+            let is_known = PHASES.iter().any(|(_, name)| shown.starts_with(name));
+            assert!(is_known || shown == phases::REFILL, "no bar has {shown}");
         }
         assert!(!timeline.stays_wrong && !printed.contains("never recovered"), "{printed}");
         assert_eq!(printed.contains("inputs missing"), strategy == "amnesia", "{printed}");

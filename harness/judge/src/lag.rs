@@ -44,6 +44,12 @@ impl NormalLag {
         NormalLag { slice, worst, margin }
     }
 
+    /// The same limits, each higher by `extra` ns.
+    #[must_use]
+    pub fn widened(self, extra: Nanos) -> NormalLag {
+        NormalLag { margin: self.margin + extra, ..self }
+    }
+
     /// The largest normal lag of an output whose input is scheduled at this instant, ns.
     pub fn at(&self, scheduled: Nanos) -> Nanos {
         let index = (scheduled / self.slice) as usize;

@@ -178,6 +178,11 @@ impl<'a> Ledger<'a> {
         self.pending_from = Some(from);
     }
 
+    /// The instant that [`Ledger::set_pending`] was given, if any, ns.
+    pub fn pending_from(&self) -> Option<Nanos> {
+        self.pending_from
+    }
+
     fn rows(&self) -> impl Iterator<Item = &Row<'a>> {
         self.rows.iter().map(|(_, row)| row)
     }

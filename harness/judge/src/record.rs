@@ -128,6 +128,8 @@ pub fn build(run: RunDescription, measured: Measurements, mut findings: Findings
         counts: measured.counts,
         faults: measured.faults,
         step: None,
+        failed_machine: None,
+        monthly: None,
         unreached: measured.unreached,
         must_reach: measured.must_reach,
         coverage: measured.coverage,

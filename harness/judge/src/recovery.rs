@@ -100,6 +100,7 @@ impl Window<'_> {
             catch_up: since(r2_at, r3_at),
             disruption: None,
             running_again: None,
+            is_of_nuisance: false,
         }
     }
 

@@ -20,6 +20,11 @@
 //!   an input waits for a redelivered copy to be dropped.
 //!
 //! Where the run shows neither for certain, the outputs count as backlog. Downtime is not affected.
+//!
+//! Under packet loss, a ripple can be as long as a few retransmissions. Such *noise* is not the
+//! fault's doing at all, so it counts for neither time. The recovery then ends when the lag of a route
+//! first returns to normal. A later delay prolongs it only if it exceeds the noise, or if a leader
+//! changed during it.
 
 use crate::disruption::Account;
 use crate::lateness::{
@@ -53,6 +58,10 @@ pub struct Settling {
     pub buffers: Nanos,
     /// Two lags that differ by no more than this are the same, ns.
     pub margin: Nanos,
+    /// By how much a lasting nuisance can make a ripple longer, ns.
+    pub noise: Nanos,
+    /// The instants at which leaders changed, ns. A delay across one is no noise.
+    pub changes: Vec<Nanos>,
 }
 
 /// The result for one run.
@@ -105,7 +114,7 @@ impl Settling {
         let routes = account.parts.len();
         let rises = self.rises(account, faults, timing, extra_lag);
         let is_slight = |output: &ExpectedOutput, at: Nanos| {
-            at <= output.route_deadline + self.ripple
+            at <= output.route_deadline + self.longest_ripple(output, at)
                 && !was_caught_in_a_fault(output, at, &self.holdups)
         };
         let mut late = affected_and_graded(account.expected(), routes, faults, timing, is_slight);
@@ -121,16 +130,25 @@ impl Settling {
                 endless.answered = endless.replaced.unwrap_or(endless.from);
             }
             late = affected_and_graded(raised, routes, faults, timing, |output, at| {
-                at <= output.route_deadline + self.ripple + rises[output.route].unapplied(output)
-                    && !was_caught_in_a_fault(output, at, &holdups)
+                let slack = self.longest_ripple(output, at) + rises[output.route].unapplied(output);
+                at <= output.route_deadline + slack && !was_caught_in_a_fault(output, at, &holdups)
             });
             self.mark_remaining_backlog(&mut late, account);
         }
         if latency_rise.is_some() || late.iter().any(|output| output.is_slight) {
             self.remove_ripples(&mut late, routes, faults);
+            if self.noise > 0 {
+                disruptions = account.disruptions_by(faults, &late, timing);
+            }
             account.end_with_backlog(&mut disruptions, faults, &late);
         }
         Settled { disruptions, latency_rise }
+    }
+
+    /// The longest delay in a ripple, for an output that arrived at `at`, ns.
+    fn longest_ripple(&self, output: &ExpectedOutput, at: Nanos) -> Nanos {
+        let meets_a_change = self.changes.iter().any(|it| (output.scheduled..at).contains(it));
+        self.ripple + if meets_a_change { 0 } else { self.noise }
     }
 
     fn route_has_drained(&self, account: &Account, route: usize) -> bool {
@@ -240,7 +258,8 @@ impl Settling {
             let spell = &mut spells[latest_spell[output.route]];
             spell.entries += 1;
             spell.until = spell.until.max(output.until);
-            let may_grow = output.is_unresolved && spell.entries > LAST_RIPPLE_MAX;
+            let may_grow =
+                output.is_unresolved && spell.entries > LAST_RIPPLE_MAX && self.noise == 0;
             spell.is_ripple &= output.is_slight && !may_grow;
         }
 

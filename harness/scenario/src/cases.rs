@@ -1,7 +1,7 @@
 //! Cases: their settings are laid over the file and their matrices multiplied out. Each strategy of
 //! a case gets a configuration of its own, or the settings from which its seeds draw.
 
-use crate::config::{Bound, Case, Draws, Expect, ServiceCase};
+use crate::config::{Bound, Case, Draws, Expect, RunConfig, ServiceCase};
 use crate::document::{Document, at, join};
 use crate::draw::{All, Drawable, DrawnSettings, Layer, Rest, TABLES};
 use crate::former_keys;
@@ -362,13 +362,16 @@ impl<'a> Multiplier<'a> {
                 let path = if draft.path.is_empty() { "expect" } else { &draft.path };
                 reader.errors.note(&self.document.place(path).key, wrong);
             }
+            let is_drawn = rest.is_some() || layers.iter().any(|layer| layer.len() > 1);
+            if is_drawn {
+                self.reject_failures(draft, &config);
+            }
             // A drawn mixture is another one for each seed, and one value of it has the same name.
             let mut drawn = self.draw.iter().chain(&draft.draw);
             let mixes = drawn.any(|(list, _)| list.path.starts_with("mixture"));
             let label = if mixes { strategy.to_string() } else { config.label() };
             // Where a mixture names the strategy of every operator, it is one case and not several.
             if cases.iter().all(|other| other.strategy != label) {
-                let is_drawn = rest.is_some() || layers.iter().any(|layer| layer.len() > 1);
                 let draws = is_drawn.then(|| self.draws(draft, layers, &config, rest));
                 cases.push(Case {
                     name: name.to_string(),
@@ -384,13 +387,26 @@ impl<'a> Multiplier<'a> {
         self.check_drawn(draft, name, layers, |mut settings| {
             draft.fill(reader, &mut settings, entries[0].as_ref());
             warnings.extend(sink::warning(&settings));
-            let _ = reader.run(settings, entries[0]);
+            if let Some(config) = reader.run(settings, entries[0]) {
+                self.reject_failures(draft, &config);
+            }
         });
         for case in &mut cases {
             case.warnings.extend(warnings.iter().map(ToString::to_string));
             case.warnings.extend_from_slice(case.config.input.warnings());
         }
         cases
+    }
+
+    /// All seeds of a case have the same number of runs, which drawn settings could change.
+    fn reject_failures(&self, draft: &Draft, config: &RunConfig) {
+        if config.faults.iter().any(|fault| config.is_failure(fault)) {
+            let wrong =
+                "a fault at `any` machine or with `per_month` cannot be combined with `draw`";
+            let path = if draft.draw.is_empty() { "draw" } else { &draft.path };
+            let wrong = Problem::new(wrong).help("list the values in a `matrix`");
+            self.reader.errors.note(&self.document.place(path).key, wrong);
+        }
     }
 
     /// Seeds draw later, so every value is read now, beside the first ones of the others.

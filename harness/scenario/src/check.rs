@@ -69,7 +69,11 @@ impl<'a> Checker<'a> {
         let wrong = match value {
             _ if !is_right_type => Some(wrong_type(form, value, path)),
             Value::String(text) => self.text(name, form, text, path),
-            Value::Number(number) => limits(form, number.as_u64(), path),
+            Value::Number(number) => {
+                // A fraction is within whole limits if it is so when it is rounded away from zero.
+                let fraction = number.as_f64().filter(|it| *it >= 0.0).map(|it| it.ceil() as u64);
+                limits(form, number.as_u64().or(fraction), path)
+            }
             Value::Array(values) => self.list(form, values, path, !example.is_null()),
             Value::Object(_) if OWN_READERS.contains(&name) => None,
             Value::Object(table) => {
@@ -358,6 +362,7 @@ fn fits(schema: &Value, value: &Value) -> bool {
     match schema["type"].as_str() {
         Some("string") => value.is_string(),
         Some("integer") => value.is_u64() || value.is_i64(),
+        Some("number") => value.is_number(),
         Some("boolean") => value.is_boolean(),
         Some("array") => value.is_array(),
         Some("object") => value.is_object(),
@@ -386,6 +391,7 @@ fn wrong_type(schema: &Value, value: &Value, path: &str) -> Problem {
             ("a percentage", "write it as a string: \"2.5%\"".to_string())
         }
         "integer" => ("an integer", String::new()),
+        "number" => ("a number", String::new()),
         "boolean" => ("`true` or `false`", String::new()),
         "object" if path == "faults" => {
             let help = "write each fault in a separate [[fault]] table; for random faults, write \

@@ -93,6 +93,13 @@ impl Expect {
 
     /// The error for a quantity that only a history has, in a case without a workload.
     pub(super) fn needs_history(&self) -> Option<Problem> {
+        if let Some((quantity, _)) = self.bounds().find(|(quantity, _)| quantity.is_monthly()) {
+            let message =
+                format!("`{}` adds up several runs, and `expect` is about each", quantity.name());
+            return Some(
+                Problem::new(message).help("limit it with `check --budget` or `pick --require`"),
+            );
+        }
         let (quantity, _) = self.bounds().find(|(quantity, _)| quantity.is_history_only())?;
         let message = format!("`{}` is measured only under a [workload]", quantity.name());
         Some(Problem::new(message).help("remove it from `expect`"))

@@ -30,6 +30,8 @@ pub struct FaultConfig {
     pub draws: Option<u64>,
     /// Whether a cluster leaves the fault out if it cannot start, and the run can hold without it.
     pub is_optional: bool,
+    /// How often the fault happens to each of its machines.
+    pub per_month: Option<MonthlyRate>,
 }
 
 /// A fault as it is written in a scenario file.
@@ -54,6 +56,28 @@ struct FaultKeys {
     /// target is already down. The run can then still hold, unless no fault at all has started.
     /// Clusters only. Default: false.
     optional: Option<bool>,
+    /// How often this failure happens in 30 days, to each machine if its node is "any". The result
+    /// then has the `monthly.*` quantities. Each fault with a rate is tried in runs of its own.
+    /// Dataflows only.
+    #[schemars(with = "Option<f64>", range(min = 0, max = 1_000_000), example = 2)]
+    per_month: Option<MonthlyRate>,
+}
+
+/// A number of failures in a month, in millionths.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(from = "f64", into = "f64")]
+pub struct MonthlyRate(u64);
+
+impl From<f64> for MonthlyRate {
+    fn from(rate: f64) -> MonthlyRate {
+        MonthlyRate((rate * 1e6).round() as u64)
+    }
+}
+
+impl From<MonthlyRate> for f64 {
+    fn from(rate: MonthlyRate) -> f64 {
+        rate.0 as f64 / 1e6
+    }
 }
 
 /// The target of a fault.
@@ -64,7 +88,7 @@ pub enum FaultPlace {
     Nodes {
         /// The target machine: replica 1 of instance 0 ("count/0/1"), the leader of instance 1
         /// ("count/1") or of instance 0 ("count"), or a "coordinator". A list targets several at
-        /// once.
+        /// once. In a dataflow, "any" tries the fault at each machine, in runs of its own.
         #[schemars(example = &"count/0/1")]
         node: OneOrMore<Target>,
     },
@@ -399,6 +423,17 @@ impl FaultConfig {
         self.settings.kind()
     }
 
+    /// Whether each seed makes several runs to try it at different times.
+    pub fn is_spread(&self) -> bool {
+        matches!(self.at, FaultAt::Strata { .. } | FaultAt::Stepped { .. })
+    }
+
+    /// Whether it stops nothing and lasts, as packet loss all day does.
+    pub fn is_lasting_nuisance(&self) -> bool {
+        let has_own_time = matches!(self.at, FaultAt::Instant(_) | FaultAt::Between { .. });
+        has_own_time && self.settings.effect().is_lasting_nuisance(self.for_ns)
+    }
+
     /// Gives each fault of chance without `draws` its number, by its place in `faults`, which are
     /// in the order of their start. From then on no fault's chance depends on the faults before it.
     pub fn number(faults: &mut [FaultConfig]) {
@@ -456,7 +491,15 @@ impl TryFrom<FaultKeys> for FaultConfig {
         let at = at.or(keys.at).ok_or_else(|| serde::de::Error::missing_field("at"))?;
         let for_ns = keys.lasts.map(Positive::ns);
         let is_optional = keys.optional.unwrap_or(false);
-        Ok(FaultConfig { settings, place, at, for_ns, draws: keys.draws, is_optional })
+        Ok(FaultConfig {
+            settings,
+            place,
+            at,
+            for_ns,
+            draws: keys.draws,
+            is_optional,
+            per_month: keys.per_month,
+        })
     }
 }
 
@@ -481,7 +524,14 @@ impl From<FaultConfig> for FaultKeys {
         let what = Map::from_iter([(entry.name.to_string(), Value::Object(what))]);
         let at = (!fault.settings.effect().starts_with_run()).then_some(fault.at);
         let optional = fault.is_optional.then_some(true);
-        FaultKeys { what, at, lasts: fault.for_ns.map(Time), draws: fault.draws, optional }
+        FaultKeys {
+            what,
+            at,
+            lasts: fault.for_ns.map(Time),
+            draws: fault.draws,
+            optional,
+            per_month: fault.per_month,
+        }
     }
 }
 

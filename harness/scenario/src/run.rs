@@ -1,7 +1,7 @@
 //! The configuration of one run: the settings of a case under one strategy, with every name looked
 //! up.
 
-use crate::config::{Mixed, RunConfig};
+use crate::config::{Coordinators, Mixed, Reach, RunConfig};
 use crate::errors::Errors;
 use crate::faults::{self, FaultContext};
 use crate::input::{Consumer, Recordings};
@@ -58,6 +58,7 @@ impl Reader<'_> {
         let (strategy_options, given_options) =
             entry.map(|entry| strategy::options(settings, &entry)).unwrap_or_default();
         let own = entry.map(|entry| (entry, &strategy_options));
+        let mut coordinators = Coordinators::default();
         let (faults, swarm) = flow.map_or_else(Default::default, |flow| {
             let context = FaultContext {
                 registry,
@@ -71,7 +72,12 @@ impl Reader<'_> {
                 coordinator_replicas: 1,
                 points: Vec::new(),
             };
-            faults::read(settings, &context.with(own, &mixture))
+            let context = context.with(own, &mixture);
+            coordinators = Coordinators {
+                regions: context.coordinators,
+                replicas: context.coordinator_replicas,
+            };
+            faults::read(settings, &context)
         });
         let flow = flow?;
         let entry = entry?;
@@ -97,6 +103,9 @@ impl Reader<'_> {
             scale: settings.read("input.scale").unwrap_or(1),
             cluster,
             faults,
+            reach: Reach::All,
+            failure: None,
+            coordinators,
             drain_within_ns: settings.read::<Positive>("drain_within").map(Positive::ns),
             memory_limit_mb: settings.read("memory_limit_mb"),
             plant: settings.text("plant").and_then(planted_bugs::find),
@@ -110,6 +119,10 @@ impl Reader<'_> {
         sink::check(settings, flow, &config);
         rescale::check(settings, &config);
         faults::check_stepped(settings, &config);
+        // A fault that could not be read has moved the others from their numbers.
+        if settings.get(&format!("fault.{}", config.faults.len())).is_none() {
+            faults::check_failures(settings, &config);
+        }
         strategy::check_min_pause(settings, &config);
         // The length of a run is a guess as long as a setting is wrong.
         if let Some(wrong) = length::problem(&config).filter(|_| self.errors.is_empty()) {

@@ -100,7 +100,7 @@ impl SharedReference {
 
 /// Equal for cases of one scenario whose reference runs are the same, or differ only in the reader.
 pub fn key(config: &RunConfig, worlds: Worlds) -> String {
-    let mut bare = RunConfig { faults: Vec::new(), swarm: None, ..config.clone() };
+    let mut bare = config.without_faults();
     if is_reader_invisible(config) {
         bare.cluster.sink.reads = Reads::Idempotent;
     }

@@ -126,6 +126,7 @@ pub fn crash(r2_ms: u64, r3_ms: Option<u64>) -> Fault {
             }),
             disruption: None,
             running_again: None,
+            is_of_nuisance: false,
         }),
         noun: "a crashed process".to_owned(),
         point: None,

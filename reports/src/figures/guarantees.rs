@@ -34,9 +34,10 @@ pub(super) fn guarantees(rows: &[Row]) -> Option<Scene> {
     let costs = GuaranteeCosts::of(rows)?;
     let title = costs.price.as_deref().map_or(TITLE, |price| price.trim_end_matches('.'));
     let about = format!(
-        "{}: the same job under each guarantee, {}. Numbers are means.",
+        "{}: the same job under each guarantee, {}. {}",
         scenario_title(rows),
-        faults(rows)?
+        faults(rows)?,
+        costs.numbers
     );
     let (mut scene, mut y) = headed(WIDTH, title, &about);
     y += 32;

@@ -10,7 +10,7 @@ use aftermath_record::overview::{Overview, SHOWN_MAX};
 use aftermath_record::row::Row;
 use aftermath_record::words::{plural, time};
 use aftermath_terminal::cells;
-use aftermath_terminal::phases::{PHASES, Phases};
+use aftermath_terminal::phases::{PHASES, Phases, REFILL};
 use aftermath_terminal::systems::scenario_title;
 
 /// The height of a row, and that of the name of a case above its rows, pixels.
@@ -28,6 +28,11 @@ struct Bar<'a> {
 }
 
 impl Bar<'_> {
+    /// The lengths of the phases, and then that of the refill, ns.
+    fn lengths(&self) -> Vec<f64> {
+        [&self.phases.lengths[..], &[self.phases.refill]].concat()
+    }
+
     /// Whether a phase stands for both replay and catching up.
     fn is_joined(&self, phase: usize) -> bool {
         self.phases.is_joined && phase == PHASES.len() - 1
@@ -115,8 +120,8 @@ fn explanation(bars: &[Bar], left_out: usize) -> String {
 /// Names the phases that occur; returns where the legend ends.
 fn legend(scene: &mut Scene, top: i32, bars: &[Bar]) -> i32 {
     let mut entries: Vec<LegendEntry<'_>> = Vec::new();
-    for (nth, (_, name)) in PHASES.into_iter().enumerate() {
-        if bars.iter().any(|bar| bar.phases.lengths[nth] > 0.0 && !bar.is_joined(nth)) {
+    for (nth, name) in PHASES.into_iter().map(|(_, name)| name).chain([REFILL]).enumerate() {
+        if bars.iter().any(|bar| bar.lengths()[nth] > 0.0 && !bar.is_joined(nth)) {
             let sign = move |scene: &mut Scene, at: Rect| scene.rect(at, colour(nth));
             entries.push((Box::new(sign), name));
         }
@@ -130,7 +135,7 @@ fn legend(scene: &mut Scene, top: i32, bars: &[Bar]) -> i32 {
 /// Draws a bar that ends above `bottom`, with the length of each phase that has room for it.
 fn draw(scene: &mut Scene, bar: &Bar, scale: &Scale, bottom: i32) {
     let mut elapsed = 0.0;
-    for (nth, length) in bar.phases.lengths.into_iter().enumerate() {
+    for (nth, length) in bar.lengths().into_iter().enumerate() {
         let left = scale.x(elapsed);
         elapsed += length;
         let right = scale.x(elapsed);
@@ -173,6 +178,7 @@ fn colour(phase: usize) -> Colour {
         2 => style::colour(5),
         3 => style::colour(0),
         4 => style::colour(1),
-        _ => style::colour(2),
+        5 => style::colour(2),
+        _ => style::VIOLET,
     }
 }

@@ -9,6 +9,7 @@ use aftermath_terminal::columns;
 use aftermath_terminal::fields::{Field, Table, means, means_and_ranges};
 use aftermath_terminal::guarantees::GuaranteeCosts;
 use aftermath_terminal::remarks;
+use aftermath_terminal::review::{MONTH_TITLE, Review, ReviewTables, TITLE};
 use aftermath_terminal::worst::{self, WorstRun};
 use aftermath_terminal::{cells, history_summary};
 
@@ -46,7 +47,21 @@ pub(super) fn render(report: &Report, rows: &[Row]) -> String {
     let legend = legend.map_or_else(String::new, |legend| format!("{legend}\n\n"));
     let text = format!("{}\n{}{legend}{notes}", write(&table), other_rows(rows.len()));
     let replays = if is_of_streams { worst_runs(rows) } else { String::new() };
-    format!("{}{}\n\n{replays}{}", guarantees(rows), text.trim_end(), outputs::render(rows))
+    let first = review(rows).unwrap_or_else(|| guarantees(rows));
+    format!("{first}{}\n\n{replays}{}", text.trim_end(), outputs::render(rows))
+}
+
+/// Each design in its worst failure, if the rows have a review.
+fn review(rows: &[Row]) -> Option<String> {
+    let ReviewTables { worst, month, notes } = Review::of(rows)?.tables();
+    let mut text = String::new();
+    for (title, mut table) in [(TITLE, worst), (MONTH_TITLE, month)] {
+        table.truncate(ROWS_MAX);
+        if !table.is_empty() {
+            text += &format!("{title}:\n\n{}\n", write(&table));
+        }
+    }
+    Some(format!("{text}{}\n", String::from_iter(notes.iter().map(|note| item(note)))))
 }
 
 /// What each guarantee costs; empty unless the rows have all three.

@@ -4,12 +4,13 @@
 use crate::engine_notes;
 use crate::grid::clean;
 use aftermath_record::format::conditions::{
-    Checkpoints, Conditions, HeldBack, Loss, Overload, Reader, Restarts, TimeoutInReach,
+    Checkpoints, Conditions, HeldBack, Loss, NuisanceCost, Overload, Reader, Restarts,
+    TimeoutInReach,
 };
 use aftermath_record::format::quantity::Quantity;
 use aftermath_record::format::step::Stepping;
 use aftermath_record::summary::row::Row;
-use aftermath_record::words::{amount, distinct, list, share, shown_case, time};
+use aftermath_record::words::{amount, distinct, list, plural, share, shown_case, time};
 
 /// The most rows, cases or strategies that a sentence names.
 const NAMES_MAX: usize = 4;
@@ -19,7 +20,7 @@ const NAMES_MAX: usize = 4;
 type Sentence = fn(&Conditions, bool) -> Option<String>;
 
 /// The causes of losses come first.
-const SENTENCES: [Sentence; 23] = [
+const SENTENCES: [Sentence; 24] = [
     |of, _| lost(of, Loss::TransactionTimeout),
     |of, _| lost(of, Loss::Overtaken),
     |of, _| lost(of, Loss::LateEvents),
@@ -28,6 +29,7 @@ const SENTENCES: [Sentence; 23] = [
     |of, _| lost(of, Loss::LostSave),
     |of, _| lost(of, Loss::Overwritten),
     |of, _| lost(of, Loss::RepeatedInputs),
+    |of, is_worst| nuisance_cost(of.nuisances?, is_worst),
     |of, _| of.timeout_in_reach.map(timeout_in_reach),
     |of, is_worst| of.without_fault.map(|restarts| restarting(restarts, is_worst)),
     |of, is_worst| of.checkpoint_timeouts.map(|count| timing_out(count, is_worst)),
@@ -180,6 +182,23 @@ fn lost(conditions: &Conditions, loss: Loss) -> Option<String> {
     let what =
         if matches!(loss, Loss::Overtaken | Loss::LateEvents) { "inputs" } else { "outputs" };
     conditions.losses.contains(&loss).then(|| format!("{what} were lost {why}"))
+}
+
+fn nuisance_cost(cost: NuisanceCost, is_worst: bool) -> Option<String> {
+    let counts = [
+        (cost.inputs_missing, "input", "missing"),
+        (cost.inputs_repeated, "input", "counted twice"),
+        (cost.lost, "output", "lost"),
+        (cost.duplicates, "output", "duplicated"),
+    ];
+    let up_to = if is_worst { "up to " } else { "" };
+    let counts = counts.into_iter().filter(|(count, ..)| *count > 0);
+    let mut costs: Vec<String> = counts
+        .map(|(count, noun, fate)| format!("{up_to}{} {fate}", plural(count, noun)))
+        .collect();
+    let delay = (cost.delay_ns > 0).then(|| time(cost.delay_ns as f64));
+    costs.extend(delay.map(|delay| format!("outputs up to {delay} late")));
+    (!costs.is_empty()).then(|| format!("the lasting faults alone leave {}", list(costs)))
 }
 
 fn timeout_in_reach(TimeoutInReach { age_ns, timeout_ns }: TimeoutInReach) -> String {

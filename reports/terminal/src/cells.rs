@@ -117,6 +117,7 @@ pub fn value(quantity: Quantity, number: f64) -> String {
     match quantity {
         Quantity::OverheadBytesPerS | Quantity::SavedBytesPerS => byte_rate(number),
         Quantity::DedupBytes => byte_size(number),
+        Quantity::Availability => words::availability(number),
         _ => in_unit(quantity.unit(), number),
     }
 }

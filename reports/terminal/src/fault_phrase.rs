@@ -2,6 +2,44 @@
 
 use aftermath_record::format::quantity::Quantity;
 use aftermath_record::summary::Row;
+use aftermath_record::summary::design;
+use aftermath_record::words::list;
+
+/// The most kinds of fault, and the most places, that a phrase names.
+const NAMED_MAX: usize = 3;
+
+/// "with a lost machine at count", or "with a crashed process or a pause anywhere in the job". The
+/// rows have some fault.
+pub(crate) fn of(rows: &[Row]) -> String {
+    let tried = design::tried(rows);
+    let are_named = rows.iter().all(|row| !row.has_drawn_faults && !row.is_of_service());
+    let one_of = |names: &[String]| match names.split_last() {
+        Some((last, others)) if tried.most_at_once == 1 && !others.is_empty() => {
+            format!("{} or {last}", others.join(", "))
+        }
+        _ => list(names.to_vec()),
+    };
+    let mut text = match &tried.failures[..] {
+        nouns if nouns.iter().any(String::is_empty) => return "with faults".to_owned(),
+        [noun] if tried.nuisances.is_empty() => of_one_kind(noun, rows),
+        [_, ..] if are_named && tried.failures.len() <= NAMED_MAX => {
+            format!("with {}", one_of(&tried.failures))
+        }
+        _ => return "with faults".to_owned(),
+    };
+    let struck = || rows.iter().filter(|row| !row.faults.is_empty());
+    if struck().all(|row| row.tried.is_at_any_machine) {
+        text += " anywhere in the job";
+    } else if tried.places.len() > NAMED_MAX {
+        text += &format!(" at {} places", tried.places.len());
+    } else if !tried.places.is_empty() {
+        text += &format!(" at {}", one_of(&tried.places));
+    }
+    if !tried.nuisances.is_empty() {
+        text += &format!(" amid {}", list(tried.nuisances));
+    }
+    text
+}
 
 /// "with a crashed process", or "with 3 faults (crashed process)" if a run has several. `noun` is
 /// that of all faults of these rows.

@@ -71,7 +71,7 @@ pub type Stack = Vec<Cell>;
 /// A table: titles, columns, rows. Every line ends with a newline and has no trailing spaces.
 ///
 /// The columns up to the first one of text name a row, with further ones if rows are alike in them.
-/// A row that has only a name is a heading.
+/// A row that has only a name is a heading, or, if that is dim, a remark on the row above.
 /// If the table is too wide, it gets the shortest of three layouts: cells wrap; each name stands
 /// above its row; or the columns are divided among several tables that repeat the names.
 pub fn layout(
@@ -227,7 +227,12 @@ impl Grid {
         let mut layout = Layout { overflow, ..Layout::default() };
         let mut last_name = String::new();
         for (number, row) in self.rows.iter().enumerate() {
-            if self.is_heading(row) || names == Names::Above {
+            if let [remark @ Cell { style: DIM, .. }] = &row[0][..]
+                && self.is_heading(row)
+            {
+                let text = paint(&remark.text, DIM, self.screen.colour);
+                layout.text += &self.screen.fit(&format!("{:indent$}    {text}\n", ""));
+            } else if self.is_heading(row) || names == Names::Above {
                 let name = self.name_line(row);
                 if name != last_name {
                     layout.text += &name;

@@ -7,10 +7,10 @@ use crate::grid::{Cell, DIM};
 use crate::{cells, operations};
 use aftermath_record::format::quantity::Quantity;
 use aftermath_record::summary::Row;
+use aftermath_record::summary::design::Design;
 use aftermath_record::summary::guarantees::{RAISED, ThreeGuarantees};
 use aftermath_record::summary::harm::Harm;
 use aftermath_record::words::outcome::Badge;
-use aftermath_record::words::shown_case;
 use serde::Serialize;
 
 pub const TITLE: &str = "What each guarantee costs";
@@ -19,6 +19,7 @@ const TRANSACTIONS: &str = "A transactional sink holds each output back until th
     More frequent checkpoints shorten that wait, and cost more traffic.";
 const DEDUPLICATION: &str = "A deduplicating sink needs output ids that stay the same in a replay, \
     and must store and look up every id. These numbers leave that work out.";
+const WORST: &str = "Losses, repeats and recovery times are those of the worst failure.";
 const DELAY: &str = "The last row needs no help from the sink. Its strategy delays outputs itself, \
     for example to log them first.";
 
@@ -30,6 +31,8 @@ pub struct GuaranteeCosts {
     pub lines: Vec<GuaranteeLine>,
     /// One note for each way to exactly once, on what it costs.
     pub notes: Vec<&'static str>,
+    /// The sentence that says whether the numbers are means or worst cases.
+    pub numbers: &'static str,
 }
 
 #[derive(Serialize)]
@@ -45,25 +48,45 @@ pub struct GuaranteeLine {
 impl GuaranteeCosts {
     /// `None` unless these rows of one scenario have [all three guarantees](ThreeGuarantees).
     pub fn of(rows: &[Row]) -> Option<GuaranteeCosts> {
+        let designs = Design::all(rows);
         let compared = ThreeGuarantees::of(rows)?;
         let shown = compared.rows();
+        let is_worst = designs.iter().any(Design::has_several_failures);
+        let design_of = |row: &Row| {
+            let design =
+                designs.iter().find(|it| it.rows.iter().any(|own| std::ptr::eq(*own, row)));
+            design.expect("each row has a design")
+        };
+        let recovery =
+            |row: &Row| design_of(row).extent(Quantity::NormalAgain).filter(|_| is_worst);
         let largest = |quantity| {
             shown.iter().filter_map(|row| cells::mean(row, quantity)).fold(0.0, f64::max)
         };
+        let longest = shown.iter().filter_map(|row| Some(recovery(row)?.worst)).fold(1.0, f64::max);
         let quantities = [Quantity::NormalAgain, operations::overhead(rows), Quantity::LagMean];
-        let line = |row: &&Row| GuaranteeLine {
-            guarantee: row.outcome().delivery.badge(),
-            strategy: row.label(),
-            case: shown_case(&row.case).to_owned(),
-            harms: row.harms(),
-            gauges: quantities.map(|quantity| gauge(row, quantity, largest(quantity))),
+        let line = |row: &&Row| {
+            let mut gauges = quantities.map(|quantity| gauge(row, quantity, largest(quantity)));
+            if let Some(worst) = recovery(row) {
+                let slowest = design_of(row).worst_row(worst.quantity).worst_faults(worst.quantity);
+                let details = slowest.map(|faults| faults.words()).into_iter().collect();
+                let bar = Some(worst.worst / longest);
+                gauges[0] = Gauge { value: worst.worst_text(), bar, details, ..gauges[0] };
+            }
+            GuaranteeLine {
+                guarantee: row.outcome().delivery.badge(),
+                strategy: row.label(),
+                case: design_of(row).case(),
+                harms: if is_worst { worst_harms(design_of(row)) } else { row.harms() },
+                gauges,
+            }
         };
         let mut notes = Vec::new();
         notes.extend(compared.transactional.and(Some(TRANSACTIONS)));
         notes.extend(compared.deduplicating.and(Some(DEDUPLICATION)));
         notes.extend(compared.delaying.and(Some(DELAY)));
+        let numbers = if is_worst { WORST } else { "Numbers are means." };
         let lines = shown.iter().map(line).collect();
-        Some(GuaranteeCosts { price: price(&compared), lines, notes })
+        Some(GuaranteeCosts { price: price(&compared), lines, notes, numbers })
     }
 
     /// The lines as a table of means.
@@ -92,6 +115,22 @@ impl GuaranteeLine {
         }
         fields
     }
+}
+
+/// The most of each harm in any run of a design.
+fn worst_harms(design: &Design) -> Vec<Harm> {
+    let harms = [
+        (Quantity::InputsMissing, "inputs missing", "fewer"),
+        (Quantity::Lost, "outputs lost", "fewer"),
+        (Quantity::InputsRepeated, "inputs counted twice", "more"),
+        (Quantity::Duplicates, "duplicates", "more"),
+    ];
+    let harm = |(quantity, words, class): (Quantity, &str, _)| {
+        let most = design.rows.iter().map(|row| row.reported(quantity).max).max()?;
+        let number = cells::value(quantity, most as f64);
+        (most > 0).then(|| Harm { number, words: words.to_owned(), class })
+    };
+    harms.into_iter().filter_map(harm).collect()
 }
 
 fn price(compared: &ThreeGuarantees) -> Option<String> {

@@ -253,8 +253,7 @@ pub fn faults(rows: &[Row]) -> Option<String> {
         // A run that failed has no record of its faults.
         [] if rows.iter().any(Row::is_unproven) => None,
         [] => Some("without a fault".to_owned()),
-        [noun] if !noun.is_empty() => Some(fault_phrase::of_one_kind(noun, rows)),
-        _ => Some("with faults".to_owned()),
+        _ => Some(fault_phrase::of(rows)),
     }
 }
 

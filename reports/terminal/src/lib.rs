@@ -16,6 +16,7 @@
 //! | the times and costs on the page; the phases of a recovery | [`gauges`], [`phases`] |
 //! | the conditions below a table; all sentences there | [`caveats`], [`remarks`] |
 //! | what each guarantee costs | [`guarantees`] |
+//! | each design in its worst failure | [`review`] |
 //! | comparing systems across scenarios | [`systems`] |
 //! | the explanation of one run; its timeline as steps | [`explain`](mod@explain), [`steps`] |
 //! | tables and failures, before they have a format | [`fields`], [`failure`] |
@@ -46,6 +47,7 @@ pub mod outputs;
 pub mod phases;
 mod real_job;
 pub mod remarks;
+pub mod review;
 pub mod screen;
 pub mod sequence;
 pub mod step_table;

@@ -20,6 +20,10 @@ pub const PHASES: [(Quantity, &str); 6] = [
     (Quantity::CatchUp, "catch up"),
 ];
 
+/// The time after the phases in which a job without a backlog still loses outputs, because its
+/// windows or joins have to fill again.
+pub const REFILL: &str = "refill state";
+
 /// The name among [`PHASES`] of a phase of one run, which stored timelines call otherwise.
 pub fn name(phase: &Phase) -> &str {
     let [down, detect, redirect, restore, replay, catch_up] = PHASES.map(|(_, name)| name);
@@ -32,6 +36,7 @@ pub fn name(phase: &Phase) -> &str {
         // The same phase, under a strategy that requests no inputs again.
         "resuming" => "replay (no inputs)",
         "catching up" => catch_up,
+        "refilling" => REFILL,
         other => other,
     }
 }
@@ -41,6 +46,8 @@ pub fn name(phase: &Phase) -> &str {
 pub struct Phases {
     /// The length of each of [`PHASES`], ns.
     pub lengths: [f64; PHASES.len()],
+    /// The length of [`REFILL`], ns.
+    pub refill: f64,
     /// Whether the last phase includes the replay. A transactional sink shows neither of them before
     /// its next commit, so its outputs do not tell them apart.
     pub is_joined: bool,
@@ -63,6 +70,7 @@ impl Phases {
         // A job whose values stay wrong never recovers, but may have a backlog to catch up with.
         let recovery = cells::extent(row, Quantity::CaughtUp);
         let mut is_joined = false;
+        let mut refill = 0.0;
         let is_unfinished = row[Quantity::CaughtUp].is_incomplete();
         if let Some(total) = recovery
             && total.certainty == Certainty::Exact
@@ -72,19 +80,23 @@ impl Phases {
             let mut rest = (total.mean - restart.iter().sum::<f64>()).max(0.0);
             // The phases are of the last fault, and the recovery time may be that of an earlier one.
             // A job that has forgotten its state also loses results later on, which are no backlog.
-            let has_forgotten = cells::stays_wrong(row) && row[Quantity::Lost].total > 0;
+            let has_forgotten =
+                row[Quantity::Lost].total > 0 && (cells::stays_wrong(row) || !row.commits());
             if (row.recovered_again > 0 || has_forgotten) && row[Quantity::CatchUp].n == failovers {
+                if row.recovered_again == 0 && !cells::stays_wrong(row) {
+                    refill = (rest - *replay - *catch_up).max(0.0);
+                }
                 rest = rest.min(*replay + *catch_up);
             }
             is_joined = row.commits();
             *replay = if is_joined { 0.0 } else { replay.min(rest) };
             *catch_up = rest - *replay;
         }
-        Some(Phases { lengths, is_joined, is_unfinished })
+        Some(Phases { lengths, refill, is_joined, is_unfinished })
     }
 
     /// The time from the fault until the job has caught up, ns.
     pub fn total(&self) -> f64 {
-        self.lengths.iter().sum()
+        self.lengths.iter().sum::<f64>() + self.refill
     }
 }

@@ -122,7 +122,8 @@ pub fn costly_checkpoints(rows: &[Row]) -> Vec<String> {
 /// Warns that a few drawn or fixed instants say little about a job that commits its outputs.
 fn unstepped_commits(rows: &[Row]) -> Option<String> {
     let is_lottery = |row: &&Row| {
-        let has_few_instants = row.stepping.is_none() && !row.has_drawn_faults;
+        let has_few_instants =
+            row.stepping.is_none() && !row.has_drawn_faults && !row.has_several_failures();
         let is_tested = !row.faults.is_empty() && row.status != Status::Inconclusive;
         row.commits() && has_few_instants && is_tested
     };

@@ -17,7 +17,8 @@ pub fn is_shown(row: &Row, quantity: Quantity) -> bool {
     let Some(extent) = cells::extent(row, quantity) else { return false };
     let factor = if quantity.is_time() { HIDDEN_TIME } else { HIDDEN_COUNT };
     let is_hidden = extent.worst > factor * extent.mean;
-    cells::worst(row, quantity).is_some() && (row.stepping.is_some() || is_hidden)
+    cells::worst(row, quantity).is_some()
+        && (row.stepping.is_some() || row.has_several_failures() || is_hidden)
 }
 
 /// The name of the worst value of these rows. Stepping finds the worst instant of one fault. It
@@ -64,9 +65,14 @@ pub struct WorstRun<'a> {
 impl<'a> WorstRun<'a> {
     /// `None` unless tables show the worst downtime of the row.
     pub fn of(row: &'a Row) -> Option<WorstRun<'a>> {
+        let is_wanted = row.stepping.is_some() || is_shown(row, Quantity::Stopped);
+        WorstRun::longest(row).filter(|_| is_wanted || row.has_several_failures())
+    }
+
+    /// `None` if no run of the row had any downtime.
+    pub fn longest(row: &'a Row) -> Option<WorstRun<'a>> {
         let downtime = Extent::of(row, Quantity::Stopped)?;
         let replay = row.worst_replay(Quantity::Stopped).filter(|replay| !replay.is_empty())?;
-        let is_wanted = row.stepping.is_some() || is_shown(row, Quantity::Stopped);
-        (is_wanted && downtime.worst > 0.0).then_some(WorstRun { row, downtime, replay })
+        (downtime.worst > 0.0).then_some(WorstRun { row, downtime, replay })
     }
 }

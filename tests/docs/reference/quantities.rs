@@ -18,6 +18,7 @@ time. The quantities `recovery.*` describe the last fault that had an effect.
 const OF_BOTH: &str = "Runs with a reference run or a history";
 const OF_REFERENCE_RUNS: &str = "Runs with a reference run";
 const OF_BACK_PRESSURE: &str = "Stream jobs with back-pressure";
+const OF_MONTHS: &str = "Stream jobs whose failures have rates";
 const OF_HISTORIES: &str = "Runs that are judged by their history";
 const OF_APPLICATIONS: &str = "Applications";
 
@@ -29,6 +30,8 @@ fn heading_of(quantity: Quantity) -> &'static str {
         OF_HISTORIES
     } else if quantity.needs_credits() {
         OF_BACK_PRESSURE
+    } else if quantity.is_monthly() {
+        OF_MONTHS
     } else if quantity.fits_histories() {
         OF_BOTH
     } else {
@@ -79,7 +82,9 @@ fn of_budgets() -> String {
 #[test]
 fn the_page_has_every_quantity() {
     let mut text = format!("{INTRODUCTION}{}", short_names());
-    for heading in [OF_BOTH, OF_REFERENCE_RUNS, OF_BACK_PRESSURE, OF_HISTORIES, OF_APPLICATIONS] {
+    for heading in
+        [OF_BOTH, OF_REFERENCE_RUNS, OF_BACK_PRESSURE, OF_MONTHS, OF_HISTORIES, OF_APPLICATIONS]
+    {
         text += &format!("\n## {heading}\n\n");
         for &quantity in Quantity::ALL {
             if heading_of(quantity) == heading {

@@ -5,10 +5,10 @@ use super::nature::place;
 use super::noise::{Machines, has_grown};
 use super::tolerance::Tolerance;
 use super::value::{HASHES, PROBE, Value, is_held, quantity, shown, title, unit};
-use super::verdict::{agree_on_no_findings, read_guarantee};
+use super::verdict::{agree_on_no_findings, guarantee, read_guarantee};
 use super::{Definitions, Row, Rows, Run, upgrade};
 use aftermath_record::quantity::{Number, Quantity, Unit};
-use aftermath_record::record::{CaseName, ValueClass};
+use aftermath_record::record::{CaseName, Guarantee, ValueClass};
 use aftermath_record::words::{amount, distinct, in_unit, plural, seed_name, share};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -147,12 +147,32 @@ fn new_steps(before: &Rows, now: &Rows) -> Option<Change> {
 
 /// A new row in a few words.
 fn summary(row: &Row) -> String {
-    let value = |quantity: &str| {
-        let values = row.values.get(quantity)?;
-        Some(distinct(values.iter().map(|value| value.shown(quantity))).join(" or "))
+    let texts = |name: &str| {
+        row.values.get(name).into_iter().flatten().map(|it| it.shown(name)).collect::<Vec<_>>()
     };
-    let said = ["status", "observed"].into_iter().filter_map(value);
-    format!("{}, {}", plural(row.len(), "run"), said.collect::<Vec<_>>().join(", "))
+    let observed = texts("observed").into_iter().enumerate();
+    let observed = observed.map(|(at, text)| by_account(row, at, &text).unwrap_or(text)).collect();
+    let said = [texts("status"), observed].map(|texts| distinct(texts.into_iter()).join(" or "));
+    let said: Vec<String> = said.into_iter().filter(|text| !text.is_empty()).collect();
+    format!("{}, {}", plural(row.len(), "run"), said.join(", "))
+}
+
+/// The guarantee of a run as tables name it, if the account of its inputs explains all values that
+/// differ from those of the reference run. A running total of reordered inputs has such values.
+fn by_account(row: &Row, at: usize, observed: &str) -> Option<String> {
+    let count = |quantity: Quantity| match row.values.get(quantity.name())?[at] {
+        Value::Number(number) => number.exact(),
+        _ => None,
+    };
+    let observed = read_guarantee(observed).filter(|_| count(Quantity::Unexplained) == Some(0))?;
+    let is_missing = count(Quantity::InputsMissing)? > 0;
+    let is_repeated = count(Quantity::InputsRepeated)? > 0;
+    Some(guarantee(&Guarantee {
+        gap: observed.gap || is_missing,
+        duplicates: observed.duplicates || is_repeated,
+        value: ValueClass::Same,
+        ..observed
+    }))
 }
 
 /// The changes of a case under a strategy.

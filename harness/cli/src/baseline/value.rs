@@ -152,6 +152,7 @@ fn is_stored(quantity: Quantity, record: &Record) -> bool {
     }
     !quantity.is_application_only()
         && (record.back_pressure.is_some() || !quantity.needs_credits())
+        && (record.monthly.is_some() || !quantity.is_monthly())
         && (record.history.is_some() || !quantity.is_history_only())
 }
 

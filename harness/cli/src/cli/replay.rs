@@ -20,6 +20,7 @@ use aftermath_core::Registry;
 use aftermath_judge::judgement::Expected;
 use aftermath_judge::record::RunId;
 use aftermath_judge::status::mark_different;
+use aftermath_runner::dataflow::failures::FailuresSubject;
 use aftermath_runner::dataflow::stepping::PlacedCase;
 use aftermath_runner::dataflow::subject::StrategySubject;
 use aftermath_runner::explore::campaign::{Disagreement, require_world};
@@ -32,6 +33,7 @@ use aftermath_runner::subject::service::ServiceSubject;
 use aftermath_streams::aim;
 use aftermath_streams::drawn::drawn_case;
 use aftermath_streams::judge::record::{Context, record};
+use aftermath_streams::sharing::SharedReference;
 
 use aftermath_core::cluster::MERGED_LOG;
 use aftermath_core::seed::Seed;
@@ -129,7 +131,10 @@ fn strategy(
     id: RunId,
 ) -> Result<Exit, UsageError> {
     let worlds = args.world.unwrap_or(scenario.worlds).of_seed(id.seed);
-    let placed = PlacedCase::of(scenario, case, id);
+    let shared = SharedReference::default();
+    let failures = FailuresSubject::of(scenario, case, Worlds::Events, &shared);
+    let of_failure = failures.as_ref().map(|failures| failures.placed(id, None));
+    let placed = PlacedCase::of(scenario, of_failure.as_ref().unwrap_or(case), id);
     let case = &*placed.case;
     let subject = StrategySubject::new(scenario, case, worlds);
     subject.preflight(id).map_err(wrong)?;
@@ -162,6 +167,9 @@ fn strategy(
     let mut record = record(&Context { scenario, case, worlds }, id, &first, &reference.log);
     placed.describe(scenario, &mut record);
     drop(first);
+    if let Some(failures) = &failures {
+        failures.describe(id, &mut record);
+    }
     if differs.is_some() || reference.difference.is_some() {
         mark_different(&mut record);
     }

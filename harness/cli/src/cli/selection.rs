@@ -343,9 +343,15 @@ pub fn describe(scenario: &Scenario, campaign: &Campaign) -> String {
         1 => format!("seed {}", seeds.start),
         several => format!("{several} seeds ({} to {})", seeds.start, seeds.end - 1),
     };
-    let instants = blocks.iter().filter_map(|block| block.strata).max();
-    let instants = instants
-        .map_or(String::new(), |most| format!(", {} of the fault", plural(most.into(), "instant")));
+    let failures = blocks.iter().map(|block| match block.case {
+        AnyCase::Strategy(case) => case.config.failures().len() as u64,
+        AnyCase::Service(_) => 0,
+    });
+    let instants = match (failures.max(), blocks.iter().filter_map(|block| block.strata).max()) {
+        (Some(most @ 1..), _) => format!(", up to {}", plural(most, "failure")),
+        (_, Some(most)) => format!(", {} of the fault", plural(most.into(), "instant")),
+        (_, None) => String::new(),
+    };
     let runs = plural(blocks.iter().map(Block::runs).sum(), "run");
     let notes = virtual_time(&blocks);
     let name = &scenario.name;

@@ -63,6 +63,8 @@ fn of_strategy(quantity: Quantity, case: &Case) -> Option<&'static str> {
         Some("only services measure it; choose another")
     } else if quantity.needs_credits() && is_fixed && case.config.cluster.network.credits == 0 {
         Some("it is measured under back-pressure; set `network.credits`")
+    } else if quantity.is_monthly() && case.config.faults.iter().all(|it| it.per_month.is_none()) {
+        Some("no failure has a rate; give each fault `per_month`")
     } else if is_of_rescaling(quantity) && is_fixed && case.config.rescale.is_none() {
         Some("no operator is rescaled; set `pipeline.rescale`")
     } else {
@@ -84,5 +86,6 @@ fn is_of_strategies(quantity: Quantity) -> bool {
         || matches!(quantity, RunningAgain | Machines | OverheadBytesPerS | SavedBytesPerS)
         || matches!(quantity, PeakSourceLag | PeakSourceBacklog | TuplesNeeded | LatencyRise)
         || quantity.needs_credits()
+        || quantity.is_monthly()
         || is_of_rescaling(quantity)
 }

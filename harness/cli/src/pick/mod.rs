@@ -2,24 +2,26 @@
 //!
 //! The cheapest of many candidates may have met a limit by luck. Each confirmation therefore uses
 //! seeds that no earlier step has used, and a candidate that fails it gives way to the next. So
-//! does one that misses a requirement at the worst instant of its cycle, or a limit on recovery when
-//! its faults come late in the stream.
+//! does one that misses a requirement when another machine fails or at the worst instant of its cycle,
+//! or a limit on recovery when its faults come late in the stream.
 
+mod designs;
 mod measurable;
 mod requirements;
+pub mod results;
 
-pub use aftermath_runner::explore::harder_faults::{Unstepped, delay_faults, step_fault};
+pub use aftermath_runner::explore::harder_faults::{
+    Unstepped, delay_faults, spread_faults, step_fault, untried_machines,
+};
+pub use designs::Designs;
 pub use measurable::{is_application, why_unmeasurable};
 pub use requirements::{Fit, Miss, Requirements};
 
-use aftermath_record::frontier::conditions;
 use aftermath_record::measure::Extent;
 use aftermath_record::quantity::Quantity;
 use aftermath_record::record::Record;
 use aftermath_record::summary::{Report, Row};
-use aftermath_runner::explore::campaign::{Block, Outcome};
-use aftermath_scenario::config::AnyCase;
-use aftermath_scenario::{case_setting, service_setting};
+use aftermath_runner::explore::campaign::Outcome;
 use requirements::depends_on_fault;
 use std::ops::Range;
 
@@ -34,11 +36,26 @@ pub struct Candidate {
     pub first: Trial,
     /// The trial on fresh seeds, if the candidate got that far.
     pub confirmation: Option<Trial>,
+    /// The trial at the other machines, if the candidate was confirmed and its fault is not tried at
+    /// each anyway.
+    pub elsewhere: Option<Elsewhere>,
     /// The trial with a stepped fault, if the candidate was confirmed and its fault is not stepped
     /// anyway.
     pub stepped: Option<Stepped>,
     /// The trial with late faults, if the candidate was confirmed and a limit asks for one.
     pub late: Option<Late>,
+}
+
+/// The seeds of a confirmation again, with the fault at each protected machine. The later trials have
+/// it there too.
+pub enum Elsewhere {
+    Tried {
+        trial: Box<Trial>,
+        /// The operators and coordinators that are not protected, and were left out.
+        untried: Vec<String>,
+    },
+    /// The fault cannot be moved; the text says why.
+    Impossible(&'static str),
 }
 
 /// The first seed of a confirmation again, with the fault stepped through a cycle of the job.
@@ -62,22 +79,34 @@ pub enum Late {
 impl Candidate {
     /// The trial that decides about the candidate.
     pub fn last(&self) -> &Trial {
-        match (&self.late, &self.stepped) {
-            (Some(Late::Tried { trial, .. }), _) | (_, Some(Stepped::Tried(trial))) => trial,
+        match (&self.late, &self.stepped, &self.elsewhere) {
+            (Some(Late::Tried { trial, .. }), ..)
+            | (_, Some(Stepped::Tried(trial)), _)
+            | (.., Some(Elsewhere::Tried { trial, .. })) => trial,
             _ => self.confirmation.as_ref().unwrap_or(&self.first),
         }
     }
 
-    /// The range of a quantity in the first trial, or in the stepped one if that found a worse run.
+    /// The range of a quantity in the first trial, or in a harder one if that found a worse run.
     pub fn extent(&self, quantity: Quantity) -> Option<Extent> {
-        let first = Extent::of(&self.first.row, quantity)?;
-        let stepped = match &self.stepped {
-            Some(Stepped::Tried(trial)) if depends_on_fault(quantity) => {
-                Extent::of(&trial.row, quantity)
+        let mut worst = Extent::of(&self.first.row, quantity)?;
+        let mut harder = Vec::new();
+        if let Some(Elsewhere::Tried { trial, .. }) = &self.elsewhere {
+            harder.extend(Extent::of(&trial.row, quantity));
+        }
+        if let Some(Stepped::Tried(trial)) = &self.stepped {
+            harder.extend(Extent::of(&trial.row, quantity));
+        }
+        for extent in harder.into_iter().filter(|_| depends_on_fault(quantity)) {
+            if extent.cost() > worst.cost() {
+                worst = extent;
             }
-            _ => None,
-        };
-        Some(stepped.filter(|stepped| stepped.cost() > first.cost()).unwrap_or(first))
+        }
+        Some(worst)
+    }
+
+    fn name(&self) -> (String, String) {
+        (self.first.row.case.clone(), self.first.row.strategy.clone())
     }
 
     fn is_confirmed(&self) -> bool {
@@ -93,6 +122,7 @@ impl Trial {
         seeds: Range<u64>,
         outcome: &Outcome,
     ) -> Trial {
+        let outcome = designs::renamed(outcome, |_, _| row.case.clone());
         let report = Report::of(&outcome.records, &outcome.cases);
         let (row, fit) = match &report.rows[..] {
             [fresh]
@@ -107,45 +137,6 @@ impl Trial {
             _ => (row, Fit::Excluded(DRAWN.to_owned())),
         };
         Trial { row: row.clone(), seeds, fit }
-    }
-}
-
-/// Checks that all cases with faults are alternatives to each other. Otherwise the pick of one case
-/// could be a strategy that loses data in another.
-///
-/// # Errors
-/// Names two cases that differ, with a hint.
-pub fn check_alternatives(blocks: &[Block]) -> Result<(), String> {
-    let draws_all = |block: &&Block| match block.case {
-        AnyCase::Strategy(case) => case.draws.as_ref().is_some_and(|draws| draws.draws_all()),
-        AnyCase::Service(_) => false,
-    };
-    if let Some(block) = blocks.iter().find(draws_all) {
-        return Err(format!(
-            "the case \"{}\" has `all = true`, which draws another job for each strategy, so they \
-             are no alternatives; remove it, and describe your job in [pipeline] and [input]",
-            block.case.name()
-        ));
-    }
-    let settings = blocks.iter().map(|block| {
-        let folder = block.scenario.folder();
-        let setting = match block.case {
-            AnyCase::Strategy(case) => case_setting(case, folder),
-            AnyCase::Service(case) => service_setting(case, folder),
-        };
-        (block.case.name(), setting)
-    });
-    let mut tested = settings.filter(|(_, setting)| {
-        let drawn = setting.get("draw").into_iter().flatten();
-        setting.keys().chain(drawn).any(|key| key.trim_start_matches('"').starts_with("fault"))
-    });
-    let Some((one, first)) = tested.next() else { return Ok(()) };
-    match tested.find(|(_, setting)| conditions(setting) != conditions(&first)) {
-        Some((other, _)) => Err(format!(
-            "the cases \"{one}\" and \"{other}\" differ in their job, load or faults, so they are \
-             no alternatives; select the cases of one comparison with --case"
-        )),
-        None => Ok(()),
     }
 }
 
@@ -171,7 +162,13 @@ impl Ranking {
                 fit = Fit::Excluded(DRAWN.to_owned());
             }
             let first = Trial { row: row.clone(), seeds: seeds.clone(), fit };
-            candidates.push(Candidate { first, confirmation: None, stepped: None, late: None });
+            candidates.push(Candidate {
+                first,
+                confirmation: None,
+                elsewhere: None,
+                stepped: None,
+                late: None,
+            });
         }
         let mut ranking = Ranking { candidates };
         ranking.sort(requirements.least);
@@ -214,6 +211,38 @@ impl Ranking {
         }
     }
 
+    /// Tries the confirmed candidate with its fault at each protected machine. `run` repeats a trial in
+    /// that way, and returns the runs with the machines that it left out, or `None` if there is no
+    /// need. Returns whether the next candidate must be confirmed.
+    pub fn fails_elsewhere(
+        &mut self,
+        requirements: &Requirements,
+        run: impl FnOnce(&Trial) -> Result<Option<(Outcome, Vec<String>)>, &'static str>,
+    ) -> bool {
+        let confirmed = self.candidates.iter_mut().find(|candidate| candidate.is_confirmed());
+        let Some(candidate) = confirmed.filter(|candidate| candidate.elsewhere.is_none()) else {
+            return false;
+        };
+        let name = candidate.name();
+        let Some(fresh) = &candidate.confirmation else { return false };
+        candidate.elsewhere = match run(fresh) {
+            Ok(tried) => tried.map(|(outcome, untried)| {
+                let trial = Trial::again(requirements, &fresh.row, fresh.seeds.clone(), &outcome);
+                Elsewhere::Tried { trial: Box::new(trial), untried }
+            }),
+            Err(why) => Some(Elsewhere::Impossible(why)),
+        };
+        !self.is_cheapest(requirements, &name)
+    }
+
+    /// Sorts the candidates anew, and returns whether this one is the first that still meets the
+    /// requirements.
+    fn is_cheapest(&mut self, requirements: &Requirements, name: &(String, String)) -> bool {
+        self.sort(requirements.least);
+        let cheapest = self.candidates.iter().find(|candidate| candidate.last().fit == Fit::Meets);
+        cheapest.is_some_and(|cheapest| cheapest.name() == *name)
+    }
+
     /// Tries the confirmed candidate at the worst instant for its fault. `run` steps the fault of a
     /// row with these seeds. Returns whether the candidate has failed or is no longer the cheapest,
     /// so that the next one must be confirmed.
@@ -226,7 +255,7 @@ impl Ranking {
         let Some(candidate) = confirmed.filter(|candidate| candidate.stepped.is_none()) else {
             return false;
         };
-        let name = (candidate.first.row.case.clone(), candidate.first.row.strategy.clone());
+        let name = candidate.name();
         let Trial { row, seeds, .. } = candidate.last();
         let seeds = seeds.start..seeds.start + 1;
         let tried = |trial| Some(Stepped::Tried(Box::new(trial)));
@@ -239,12 +268,7 @@ impl Ranking {
             Err(Unstepped::TooShort(why)) => Some(Stepped::Impossible(why)),
             Err(Unstepped::Impossible(why)) => Some(Stepped::Impossible(why.to_owned())),
         };
-        self.sort(requirements.least);
-        let cheapest = self.candidates.iter().find(|candidate| candidate.last().fit == Fit::Meets);
-        cheapest.is_none_or(|cheapest| {
-            let row = &cheapest.first.row;
-            (&row.case, &row.strategy) != (&name.0, &name.1)
-        })
+        !self.is_cheapest(requirements, &name)
     }
 
     /// Tries the confirmed candidate with late faults, if a limit is on its recovery. `run` repeats a
@@ -259,7 +283,11 @@ impl Ranking {
         let Some(candidate) = confirmed.filter(|_| requirements.limits_recovery()) else {
             return false;
         };
-        let Some(fresh) = &candidate.confirmation else { return false };
+        let fresh = match (&candidate.elsewhere, &candidate.confirmation) {
+            (Some(Elsewhere::Tried { trial, .. }), _) => trial,
+            (_, Some(fresh)) => fresh,
+            (_, None) => return false,
+        };
         let late = run(fresh).map_or_else(Late::Impossible, |(delay_ns, outcome)| {
             let trial = Trial::again(requirements, &fresh.row, fresh.seeds.clone(), &outcome);
             Late::Tried { delay_ns, trial: Box::new(trial) }

@@ -288,6 +288,24 @@ pub enum Effect {
 }
 
 impl Effect {
+    /// Whether the fault only slows, repeats or reorders what goes on, and stops nothing.
+    pub fn is_nuisance(self) -> bool {
+        match self {
+            Effect::Link(LinkEffect::Lose { millionths }) => millionths < CERTAIN,
+            Effect::Link(LinkEffect::Again { at_restart, .. }) => !at_restart,
+            Effect::Link(LinkEffect::Slow { .. } | LinkEffect::Copy { .. })
+            | Effect::Link(LinkEffect::Delay { .. })
+            | Effect::SlowServices { .. }
+            | Effect::Storage(StorageEffect::Slow { .. }) => true,
+            _ => false,
+        }
+    }
+
+    /// Whether the fault is a nuisance that lasts for a second or more. `None` is without end.
+    pub fn is_lasting_nuisance(self, for_ns: Option<Nanos>) -> bool {
+        self.is_nuisance() && for_ns.is_none_or(|length| length >= 1_000_000_000)
+    }
+
     /// Whether the seed decides which messages or saves the fault hits, or by how much.
     pub fn is_of_chance(self) -> bool {
         match self {

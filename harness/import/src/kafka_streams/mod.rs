@@ -263,8 +263,8 @@ fn at_least_once(settings: &mut Settings) -> String {
 
 fn cases(guarantee: Guarantee) -> Vec<Case> {
     let lost = "# The group does not notice closed connections, and waits for the session.\n\
-                machine-loss = { node = \"count\" }";
-    let faults = [("killed", lost), ("paused", "pause = { node = \"count\" }")];
+                machine-loss = { node = \"any\" }";
+    let faults = [("killed", lost), ("paused", "pause = { node = \"any\" }")];
     let case = |(name, fault): (&str, &str)| Case {
         name: name.to_string(),
         set: Vec::new(),

@@ -67,10 +67,16 @@ fn application_steps(faults: &[FaultConfig]) -> Option<u32> {
     })
 }
 
-/// The number of runs that a case makes for each seed, if it has strata or a stepped fault.
+/// The number of runs that a case makes for each seed, if it has strata, a stepped fault or
+/// failures that are tried one by one.
 pub fn runs_of_seed(case: AnyCase) -> Option<u32> {
     match case {
-        AnyCase::Strategy(case) => case.steps().or_else(|| strata(&case.config.faults)),
+        AnyCase::Strategy(case) => {
+            let failures = case.config.failures().into_iter();
+            let runs = |failure| runs_of_seed((&case.with_failure(failure)).into()).unwrap_or(1);
+            let of_failures = failures.map(runs).reduce(u32::saturating_add);
+            of_failures.or_else(|| case.steps()).or_else(|| strata(&case.config.faults))
+        }
         AnyCase::Service(_) => application_steps(case.faults()).or_else(|| strata(case.faults())),
     }
 }

@@ -3,6 +3,7 @@
 #[cfg(feature = "dataflows")]
 use crate::dataflow::{
     self,
+    failures::FailuresSubject,
     stepping::{PlacedCase, SteppedSubject},
     subject::StrategySubject,
 };
@@ -64,6 +65,12 @@ pub(super) fn with_sharing<T>(
         #[cfg(feature = "dataflows")]
         AnyCase::Strategy(case) => {
             let case = &drawn_case(case, seed);
+            let own = Shared::default();
+            if let Some(subject) =
+                FailuresSubject::of(scenario, case, worlds, &shared.unwrap_or(&own).0)
+            {
+                return then(&subject);
+            }
             if case.config.stepped_fault().is_some() {
                 return then(&SteppedSubject::new(scenario, case, worlds));
             }
@@ -91,8 +98,12 @@ pub(super) fn timeline(
         #[cfg(feature = "dataflows")]
         (AnyCase::Strategy(case), Some(step)) => {
             let case = drawn_case(case, id.seed);
-            let placed = PlacedCase::at(&case, step);
-            StrategySubject::new(scenario, &placed.case, Worlds::Events).timeline(id, None)
+            let placed =
+                match FailuresSubject::of(scenario, &case, Worlds::Events, &Default::default()) {
+                    Some(failures) => failures.placed(id, Some(step)),
+                    None => PlacedCase::at(&case, step).case.into_owned(),
+                };
+            StrategySubject::new(scenario, &placed, Worlds::Events).timeline(id, None)
         }
         _ => {
             let references = &ReferenceCache::default();

@@ -42,8 +42,15 @@ pub fn crash_points(activity: &Activity, kinds: &[&FaultEntry], down_ns: Nanos) 
                 let settings = settings.clone();
                 let place = host(name);
                 let for_ns = Some(down_ns);
-                let fault =
-                    FaultConfig { settings, place, at, for_ns, draws: None, is_optional: false };
+                let fault = FaultConfig {
+                    settings,
+                    place,
+                    at,
+                    for_ns,
+                    draws: None,
+                    is_optional: false,
+                    per_month: None,
+                };
                 ranked.push((rank, CrashPoint { kind: kind.clone(), fault }));
             }
         }

@@ -3,16 +3,20 @@
 
 mod cycle;
 mod drawn;
+mod failures;
 mod service;
 
 pub use crate::expect::{Bound, DeliveryWord, Expect, MemoryWord, Observed, Quantity};
-pub use crate::fault_table::{FaultAt, FaultConfig, FaultPlace, LinkEnd, PointNodes, Target};
+pub use crate::fault_table::{
+    FaultAt, FaultConfig, FaultPlace, LinkEnd, MonthlyRate, PointNodes, Target,
+};
 pub use crate::sections::{Cluster, Engine};
 pub use crate::swarm::Swarm;
 pub use crate::worlds::Worlds;
 pub use aftermath_input::{Columns, Event, Events, Kept, Pace, Recording};
 pub use cycle::EXTREME_STEPS;
 pub use drawn::Draws;
+pub use failures::{ANY, Coordinators, Failure, Reach};
 pub use service::{AnyCase, ClusterSource, Generated, Kind, ServiceCase, ServiceConfig};
 
 use aftermath_core::Registry;
@@ -166,6 +170,11 @@ pub struct RunConfig {
     pub cluster: Cluster,
     /// The faults, in the order of the file.
     pub faults: Vec<FaultConfig>,
+    /// The machines that a fault at [`ANY`] machine is tried at.
+    pub reach: Reach,
+    /// Set if `faults` are those of one of the [failures](RunConfig::failures) of a case.
+    pub failure: Option<Failure>,
+    pub coordinators: Coordinators,
     /// Time for the stream to drain after everything has healed; derived if not set.
     pub drain_within_ns: Option<Nanos>,
     /// The memory that a run may use, MB, if not the default.
@@ -204,6 +213,12 @@ impl RunConfig {
     pub fn strategy_of(&self, operator: &str) -> (StrategyEntry, &Options) {
         let own = self.mixture.get(operator).map(|mixed| (mixed.strategy, &mixed.options));
         own.unwrap_or((self.strategy, &self.strategy_options))
+    }
+
+    /// The configuration of its reference run.
+    #[must_use]
+    pub fn without_faults(&self) -> RunConfig {
+        RunConfig { faults: Vec::new(), swarm: None, failure: None, ..self.clone() }
     }
 
     /// The swarm, if it is aimed.

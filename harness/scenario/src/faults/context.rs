@@ -1,7 +1,7 @@
 //! The dataflow, its coordinators and the points that the strategies can reach: faults are checked
 //! against them.
 
-use crate::config::Mixed;
+use crate::config::{ANY, Mixed};
 use crate::pipeline::Dataflow;
 use crate::regions::{coordinator_name, regions};
 use crate::sections::SinkKind;
@@ -87,6 +87,11 @@ impl FaultContext<'_> {
             self.points.extend(own.map(|point| (name.clone(), point)));
         }
         self
+    }
+
+    /// Whether a name stands for each machine.
+    pub fn is_any(&self, name: &str) -> bool {
+        name == ANY && self.flow.role(name).is_none()
     }
 
     /// How many machines an instance of an operator has.

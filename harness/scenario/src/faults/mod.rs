@@ -2,12 +2,14 @@
 //! them.
 
 mod context;
+mod failures;
 mod place;
 mod stepped;
 mod swarm;
 mod when;
 
 pub use context::FaultContext;
+pub use failures::check as check_failures;
 pub use place::reject_groups;
 pub use stepped::check as check_stepped;
 pub use swarm::{of_cluster as cluster_swarm, of_service as service_swarm};
@@ -31,19 +33,16 @@ pub fn read(settings: &Settings, context: &FaultContext) -> (Vec<FaultConfig>, O
     let written = settings.get("fault").and_then(Value::as_array);
     let swarm = swarm::of_strategy(settings, context);
     let mut faults: Vec<FaultConfig> = Vec::new();
-    let mut has_strata = false;
     for number in 0..written.map_or(0, Vec::len) {
         let Some(fault) = fault(settings, number, context) else { continue };
         let path = format!("fault.{number}");
-        if matches!(fault.at, FaultAt::Strata { .. } | FaultAt::Stepped { .. }) {
-            if has_strata {
-                let wrong = "a case can have only one fault with `strata` or `stepped_from`";
-                let help = "let the others follow it, with at = { after = \"1s\" }";
-                settings.key_error(&path, Problem::new(wrong).help(help));
-            }
-            has_strata = true;
-        }
+        let is_alone = |fault: &FaultConfig| {
+            fault.per_month.is_some() || fault.place.names().any(|name| context.is_any(name))
+        };
         let clash = |other: &FaultConfig| {
+            if is_alone(other) && is_alone(&fault) {
+                return None;
+            }
             let target = other.clash(&fault, |operator| context.replicas(operator))?;
             Some((other.clone(), target))
         };

@@ -21,6 +21,7 @@ pub fn read(
     let end = |key: &str| machine(settings, &at(key), context, kind == Place::Node);
     let place: FaultPlace = settings.read(path)?;
     let is_right = match &place {
+        _ if settings.text(&at("node")).is_some_and(|name| context.is_any(name)) => true,
         FaultPlace::Nodes { node: OneOrMore::One(_) } => end("node").is_some(),
         FaultPlace::Nodes { node: OneOrMore::More(targets) } => {
             let ends = (0..targets.len()).map(|number| end(&format!("node.{number}")));
@@ -141,6 +142,10 @@ pub fn machine(
     let end = LinkEnd::from(Machine(text.to_string()));
     let is_coordinator = operator.to_lowercase().starts_with("coord");
     let wrong = match context.flow.role(operator) {
+        None if context.is_any(operator) => {
+            let wrong = Problem::new(format!("`{text}` cannot be used here"));
+            Some(wrong.help("only a fault of one machine can be tried at each: node = \"any\""))
+        }
         None if is_coordinator => no_coordinator(&end, &numbers, context),
         role => no_machine(text, &end, &numbers, role, (context, fails)),
     };

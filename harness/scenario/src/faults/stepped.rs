@@ -8,7 +8,10 @@ use aftermath_tables::diagnostic::Problem;
 /// Rejects steps after the end of the stream. A fault there delays nothing, so the worst case would
 /// be missed and the mean would be too low.
 pub fn check(settings: &Settings, config: &RunConfig) {
-    let Some(number) = config.stepped_fault() else { return };
+    (0..config.faults.len()).for_each(|number| check_fault(settings, config, number));
+}
+
+fn check_fault(settings: &Settings, config: &RunConfig, number: usize) {
     let Some(instants) = config.stepped_instants(&config.faults[number]) else { return };
     let stream_ns = config.input.length_ns(config.pace);
     if instants.end < stream_ns {

@@ -37,6 +37,9 @@ pub fn read(
     reject_optional(settings, number)?;
     let said = said?;
     match &said {
+        // It is rejected with the other rules for failures.
+        _ if said.is_awaited() && place.is_some_and(|it| it.names().any(|n| context.is_any(n))) => {
+        }
         FaultAt::Point { point: name, node: named, nth } => {
             let nodes = if named.0.is_empty() { operators(place?) } else { vec![node?] };
             let node = PointNodes(reaching(settings, &path, point?, nodes, context)?);

@@ -50,6 +50,10 @@ fn fault(
         });
     nodes::check_script(settings, &format!("{path}.command.run"));
     let said: FaultConfig = settings.read(&path)?;
+    if said.per_month.is_some() {
+        let wrong = Problem::new("only the faults of a dataflow can have a rate");
+        settings.key_error(&format!("{path}.per_month"), wrong.help("remove `per_month`"));
+    }
     if let Some(error) = rejection(settings, backend, Feature::fault(&said.settings)) {
         let table = names?;
         let limit = Subject::of(settings).capabilities().fault_limit;

@@ -53,6 +53,7 @@ pub fn conditions(case: &Comparison, observed: &Guarantee) -> Conditions {
         time_error_ppm: None,
         timeout_in_reach: None,
         latency_rise_ns: None,
+        nuisances: None,
     }
 }
 

@@ -84,7 +84,14 @@ fn effects(run: &RunLog, hit: &FaultHit, kind: FaultKind) -> Vec<String> {
             unreachable!("the reader rejects these faults for strategies")
         }
     };
-    words.into_iter().flatten().collect()
+    let mut effects: Vec<String> = words.into_iter().flatten().collect();
+    if effects.is_empty()
+        && run.plan.tries_standby
+        && !run.plan.faults[hit.fault].effect.is_nuisance()
+    {
+        effects.push("hit an idle standby".to_string());
+    }
+    effects
 }
 
 /// "28 tuples dropped".

@@ -19,6 +19,7 @@
 //! | How long may it take? | [`timeouts`] |
 
 pub mod account;
+mod background;
 pub mod checkers;
 mod conditions;
 mod coverage;

@@ -1,7 +1,7 @@
 //! The record of a run of a strategy.
 
 use crate::judge::account::NoAccount;
-use crate::judge::checkers::{self, Comparison, ReferenceFacts};
+use crate::judge::checkers::{self, Comparison, ReferenceFacts, Times};
 use crate::judge::conditions::conditions;
 use crate::judge::coverage::coverage;
 use crate::judge::impact::{FaultFacts, rate};
@@ -60,7 +60,7 @@ pub fn record_with(
     if context.worlds != scenario.worlds.of_seed(id.seed) || context.worlds != Worlds::default() {
         description.replay += &option("world", context.worlds.name());
     }
-    let (recoveries, latency_rise) = comparison.recoveries_and_latency_rise();
+    let Times { recoveries, latency_rise, nuisances } = comparison.times();
     let stop = planned_stop(run, reference, &comparison.ledger);
     description.warnings.extend(verdict.no_account.map(NoAccount::reason));
     let predictable = checkers::without_timed_outputs(&comparison);
@@ -100,6 +100,7 @@ pub fn record_with(
         measured.tuples_needed = tuples_needed(run, reference, &measured);
     }
     measured.conditions.latency_rise_ns = latency_rise.max(stop.and_then(|stop| stop.latency_rise));
+    measured.conditions.nuisances = nuisances;
     measured.conditions.time_error_ppm = time_error_ppm(config, reference, &measured.faults);
     measured.conditions.timeout_in_reach = timeout_in_reach(run, reference, &measured.faults);
     scale_counts(&mut measured, config.scale);

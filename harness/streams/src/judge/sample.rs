@@ -22,6 +22,7 @@ const DEVIATIONS: u64 = 3;
 pub(super) fn scale_counts(measured: &mut Measurements, scale: u64) {
     let Measurements {
         counts,
+        conditions,
         faults,
         back_pressure,
         planned_stop,
@@ -44,6 +45,11 @@ pub(super) fn scale_counts(measured: &mut Measurements, scale: u64) {
     ];
     if let Some(inputs) = &mut counts.inputs {
         numbers.extend([&mut inputs.missing, &mut inputs.repeated, &mut inputs.unexplained]);
+        numbers.push(&mut inputs.lost_outputs);
+    }
+    if let Some(cost) = &mut conditions.nuisances {
+        numbers.extend([&mut cost.lost, &mut cost.duplicates]);
+        numbers.extend([&mut cost.inputs_missing, &mut cost.inputs_repeated]);
     }
     numbers.extend(back_pressure.as_mut().map(|it| &mut it.queue));
     let disruptions = faults.iter_mut().filter_map(|it| it.recovery.as_mut()?.disruption.as_mut());

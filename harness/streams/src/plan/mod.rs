@@ -35,7 +35,7 @@ use aftermath_core::faults::{Effect, LinkEffect, StorageEffect};
 use aftermath_core::seed::Seed;
 use aftermath_core::sorting::sort;
 use aftermath_judge::plan::swarm::Drawn;
-use aftermath_scenario::config::RunConfig;
+use aftermath_scenario::config::{Failure, RunConfig};
 use aftermath_scenario::sections::{Reads, Storage};
 use aftermath_systems::claim::{Answer, Situation};
 use aftermath_systems::context::Cx;
@@ -81,6 +81,10 @@ pub struct RunPlan {
     /// If the faults change the inputs and do more than that: the plan in which the sources deliver
     /// these same inputs, and nothing else goes wrong.
     pub(crate) only_disorder: Option<Rc<RunPlan>>,
+    /// If there are lasting nuisances and other faults: the plan with only the nuisances.
+    pub(crate) only_nuisances: Option<Rc<RunPlan>>,
+    /// Whether the run tries the failure of a standby, and so tests something even if that is idle.
+    pub(crate) tries_standby: bool,
     /// Whether some fault leaves processes alive. Then a leader may live on after its replacement.
     pub has_survivable_fault: bool,
     /// The faults on links that have an instant.
@@ -159,7 +163,8 @@ pub(crate) fn transfer(bytes: u64, per_s: u64) -> Nanos {
 }
 
 impl RunPlan {
-    /// Plans one run. If the case spreads a fault over strata, `stratum` is the run's number.
+    /// Plans one run. If the case spreads a fault over strata, `stratum` is the run's number. Of
+    /// several [failures](RunConfig::failures), the run has the first.
     ///
     /// # Panics
     /// When the case has an aimed swarm, which needs runs: `aim::plan` plans any case.
@@ -176,15 +181,26 @@ impl RunPlan {
         drawn: Option<Drawn>,
         workload: Workload,
     ) -> RunPlan {
-        let (mut plan, faults) = RunPlan::before_faults(config, seed, stratum, drawn, workload);
+        if let Some(first) = config.failures().into_iter().next() {
+            let config = config.with_failure(first);
+            return RunPlan::with_workload(&config, seed, stratum, drawn, workload);
+        }
+        let run = (seed, stratum);
+        let (mut plan, faults) = RunPlan::before_faults(config, run, drawn, workload, |_| true);
+        let with = |drawn, is_kept: fn(&PlannedFault) -> bool| {
+            RunPlan::before_faults(config, run, drawn, workload::build(config, seed), is_kept)
+        };
         plan.add_faults(faults);
         let does_more = plan.faults.len() > plan.intake.faults.len()
             || plan.link_faults.iter().any(|fault| !fault.pairs.is_empty());
         if does_more && !plan.intake.mishaps.is_empty() {
-            let workload = workload::build(config, seed);
-            let (only_disorder, _) =
-                RunPlan::before_faults(config, seed, stratum, plan.drawn.clone(), workload);
-            plan.only_disorder = Some(Rc::new(only_disorder));
+            plan.only_disorder = Some(Rc::new(with(plan.drawn.clone(), |_| true).0));
+        }
+        let nuisances = plan.faults.iter().filter(|fault| fault.is_lasting_nuisance()).count();
+        if (1..plan.faults.len()).contains(&nuisances) {
+            let (mut control, faults) = with(plan.drawn.clone(), PlannedFault::is_lasting_nuisance);
+            control.add_faults(faults);
+            plan.only_nuisances = Some(Rc::new(control));
         }
         plan
     }
@@ -192,10 +208,10 @@ impl RunPlan {
     /// Returns a plan whose inputs are as the faults leave them, and the faults, which it lacks.
     fn before_faults(
         config: &RunConfig,
-        seed: Seed,
-        stratum: u32,
+        (seed, stratum): (Seed, u32),
         drawn: Option<Drawn>,
         workload: Workload,
+        is_kept: fn(&PlannedFault) -> bool,
     ) -> (RunPlan, Vec<PlannedFault>) {
         let assigned = Assignment::new(config);
         let systems = topology::build(config, &assigned, seed, workload);
@@ -250,6 +266,8 @@ impl RunPlan {
             faults: Vec::new(),
             intake: Intake::default(),
             only_disorder: None,
+            only_nuisances: None,
+            tries_standby: config.failure.as_ref().is_some_and(Failure::is_of_standby),
             drawn: None,
             mutation: None,
             wrap_node: None,
@@ -261,6 +279,13 @@ impl RunPlan {
         plan.drawn = drawn.or_else(|| Some(swarm::draw(config.swarm.as_ref()?, &plan, seed)));
         let written = plan.drawn.as_ref().map_or(&config.faults, |drawn| &drawn.faults);
         let mut faults = schedule::faults(written, config, &plan.systems, seed, stratum);
+        if !faults.iter().all(is_kept) {
+            // The faults that remain keep their luck.
+            for (number, fault) in (0..).zip(&mut faults) {
+                fault.draws.get_or_insert(number);
+            }
+            faults.retain(is_kept);
+        }
         plan.intake = Intake::plan(config, &mut plan.systems, &mut faults, plan.loss_seed);
         if config.drain_within_ns.is_none() {
             // A frame that a fault delays is under way although nothing moves.
@@ -278,8 +303,7 @@ impl RunPlan {
 
     /// The same with a workload that is drawn already.
     pub(crate) fn reference_with(config: &RunConfig, seed: Seed, workload: Workload) -> RunPlan {
-        let bare = RunConfig { faults: Vec::new(), swarm: None, ..config.clone() };
-        RunPlan::with_workload(&bare, seed, 0, None, workload)
+        RunPlan::with_workload(&config.without_faults(), seed, 0, None, workload)
     }
 
     /// Adds faults that begin no earlier than those of the plan.

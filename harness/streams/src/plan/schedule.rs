@@ -91,6 +91,11 @@ impl PlannedFault {
         self.trigger.as_ref().is_some_and(|trigger| trigger.nodes.is_empty())
     }
 
+    /// Whether it is part of the [background](crate::judge::background) of the other faults.
+    pub(crate) fn is_lasting_nuisance(&self) -> bool {
+        self.trigger.is_none() && self.effect.is_lasting_nuisance(self.for_ns)
+    }
+
     /// The longest time by which the fault delays a message, ns.
     pub fn late_ns(&self) -> Nanos {
         self.effect.late_ns()

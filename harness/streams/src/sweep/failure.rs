@@ -95,6 +95,7 @@ pub fn as_faults(
         for_ns: Some(for_ns),
         draws: None,
         is_optional: false,
+        per_month: None,
     };
     if FAULTS[kind] != FaultKind::Redelivery {
         return vec![fault];

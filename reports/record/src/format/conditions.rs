@@ -69,6 +69,25 @@ pub struct Conditions {
     /// gone. It is the median rise on the path through the job where that is largest.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub latency_rise_ns: Option<u64>,
+    /// What the lasting nuisances cost in the run without its other faults. The counts of the run
+    /// include this.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub nuisances: Option<NuisanceCost>,
+}
+
+/// The cost of the faults that last and stop nothing, such as packet loss or reordered inputs.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+pub struct NuisanceCost {
+    /// Outputs that never arrived.
+    pub lost: u64,
+    /// Copies of outputs beyond the first.
+    pub duplicates: u64,
+    /// Inputs that a count, sum or window should contain and does not.
+    pub inputs_missing: u64,
+    /// Inputs that a count, sum or window contains more than once.
+    pub inputs_repeated: u64,
+    /// The longest time by which an output came later than in the reference run.
+    pub delay_ns: u64,
 }
 
 /// A transaction timeout that a checkpoint interval and a restart together exceed.

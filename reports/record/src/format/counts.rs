@@ -88,6 +88,15 @@ impl Counts {
         self.inputs.and_then(|inputs| inputs.guarantee).unwrap_or(observed)
     }
 
+    /// The lost outputs, without those that only have other ids because they depend on time.
+    #[doc(hidden)]
+    pub fn shown_lost(&self, observed: Guarantee) -> u64 {
+        let have_outputs_moved = |account: &InputCounts| {
+            account.depends_on_time && (account.missing > 0 || !self.shown_guarantee(observed).gap)
+        };
+        self.inputs.filter(have_outputs_moved).map_or(self.lost, |account| account.lost_outputs)
+    }
+
     /// Whether outputs may differ from the reference run without being lost or wrong.
     pub fn depends_on_time(&self) -> bool {
         self.inputs.is_some_and(|inputs| inputs.depends_on_time)
@@ -111,6 +120,10 @@ pub struct InputCounts {
     /// inputs, and it is no error if `lost`, `wrong` or `unexpected` count them.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub depends_on_time: bool,
+    /// If `depends_on_time` is set: the lost outputs among those that every run has, whatever its
+    /// times and its order are.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub lost_outputs: u64,
     /// The guarantee that the run showed, if missing inputs count as a gap and repeated ones as
     /// duplicates, and the values that they explain as right. `None` if it equals `observed`.
     #[serde(default, skip_serializing_if = "Option::is_none")]

@@ -22,6 +22,8 @@ struct Incident {
     recovery_time: Time,
     /// `None` in old records.
     disruption: Option<Disruption>,
+    /// Whether it is a lasting nuisance, which interrupts no recovery.
+    is_nuisance: bool,
 }
 
 /// A recovery whose end was not observed.
@@ -78,6 +80,7 @@ impl Record {
                 downtime: recovery.downtime(),
                 recovery_time: recovery.recovery_time(),
                 disruption: recovery.disruption,
+                is_nuisance: recovery.is_of_nuisance,
             });
         }
         if let Some(stop) = self.planned_stop.filter(|stop| stop.disruption != Disruption::NONE) {
@@ -87,6 +90,7 @@ impl Record {
                 downtime: stop.disruption.downtime,
                 recovery_time: stop.disruption.recovery_time,
                 disruption: Some(stop.disruption),
+                is_nuisance: false,
             };
             incidents.insert(place, incident);
         }
@@ -138,6 +142,10 @@ impl Record {
         for incident in self.incidents() {
             let time = incident.recovery_time;
             let Some(length_ns) = time.at_least_ns() else { continue };
+            if incident.is_nuisance {
+                longest = longest.max(Some(length_ns));
+                continue;
+            }
             let until_ns = incident.start_ns + length_ns;
             let mut start_ns = incident.start_ns;
             if let Some(earlier) = unfinished.take() {

@@ -3,9 +3,9 @@
 //! A strategy may claim nothing for a fault, or may excuse the outputs of an expired transaction. That
 //! clears the strategy, but the user has asked whether the job keeps its data.
 
-use crate::format::conditions::Loss;
+use crate::format::conditions::{Loss, NuisanceCost};
 use crate::format::quantity::Quantity;
-use crate::format::record::{Record, Status};
+use crate::format::record::{Fault, Record, Status};
 
 impl Record {
     /// Whether the run has lost data in a way that passes only if its case or a baseline accepts it.
@@ -17,9 +17,11 @@ impl Record {
     /// | written | held | a loss behind a transactional sink |
     /// | drawn | held | the same, unless the kind of sink was drawn too |
     /// | drawn | not covered | none, because a swarm leaves the fault model on purpose |
+    ///
+    /// Events that a lasting nuisance makes late are dropped on purpose, and never count.
     #[doc(hidden)]
     pub fn has_loss_to_accept(&self) -> bool {
-        if !self.shown_guarantee().gap {
+        if !self.shown_guarantee().gap || self.loses_only_everyday_late_events() {
             return false;
         }
         let is_in_question = match (self.status, self.has_drawn_faults()) {
@@ -29,6 +31,18 @@ impl Record {
             (Status::Inconclusive | Status::Broken, _) => false,
         };
         is_in_question && !self.has_accepted_loss()
+    }
+
+    fn loses_only_everyday_late_events(&self) -> bool {
+        let is_nuisance = |fault: &Fault| fault.recovery.is_some_and(|it| it.is_of_nuisance);
+        let missing = self.counts.inputs.map_or(0, |inputs| inputs.missing);
+        let is_no_worse_than = |alone: NuisanceCost| {
+            missing <= alone.inputs_missing && self.counts.shown_lost(self.observed) <= alone.lost
+        };
+        self.status == Status::Held
+            && self.conditions.losses.iter().eq([&Loss::LateEvents])
+            && (self.faults.iter().all(is_nuisance)
+                || self.conditions.nuisances.is_some_and(is_no_worse_than))
     }
 
     /// Whether a swarm drew the faults of the run. A schedule may also have only drawn settings.

@@ -38,6 +38,7 @@ pub mod grounds;
 pub mod history;
 pub mod load;
 mod loss;
+pub mod monthly;
 mod overhead;
 pub mod program_steps;
 pub mod quantity;

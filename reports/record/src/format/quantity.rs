@@ -16,6 +16,7 @@
 
 use crate::format::application::{Application, Cost, Output};
 use crate::format::history::{History, kind};
+use crate::format::monthly::Monthly;
 use crate::format::record::{BackPressure, InputCounts, Record, Recovery, Time};
 use serde::{Deserialize, Serialize};
 
@@ -143,6 +144,8 @@ enum Read {
     Recovery(fn(&Recovery) -> Option<Number>),
     /// Only runs with `network.credits` have the number.
     BackPressure(fn(&BackPressure) -> Option<Number>),
+    /// Only stream jobs whose failures have rates have the number.
+    Monthly(fn(&Monthly) -> Option<Number>),
     /// Only applications have the number, in the cost of their inputs.
     Cost(fn(&Cost) -> Option<Number>),
     /// Only applications have the number, in each of their outputs.
@@ -405,6 +408,26 @@ quantities! {
     /// takes no virtual time; none if it is below 150 ms or a tenth of the recovery time.
     UntimedWork "recovery.untimed_work", Nanoseconds, Max("untimed_work_max_ms"),
         History h => h.untimed_work_ns;
+
+    /// Expected downtime in 30 days, from the mean downtime of each failure and its `per_month`.
+    MonthlyDowntime "monthly.downtime", Nanoseconds, Mean("monthly_downtime_mean_ms"),
+        Monthly m => m.downtime;
+    /// Expected share of the time without downtime.
+    Availability "monthly.availability", Millionths, No, Monthly m => m.availability_ppm();
+    /// Expected downtime in 30 days, plus the time for which checkpoints pause the job.
+    MonthlyLostTime "monthly.lost_time", Nanoseconds, Mean("monthly_lost_time_mean_ms"),
+        Monthly m => m.lost_time();
+    /// Expected outputs that failures lose in 30 days.
+    MonthlyLost "monthly.lost", Count, Mean("monthly_lost_mean"), Monthly m => m.lost;
+    /// Expected outputs that failures duplicate in 30 days.
+    MonthlyDuplicates "monthly.duplicates", Count, Mean("monthly_duplicates_mean"),
+        Monthly m => m.duplicates;
+    /// Expected inputs that failures leave out of counts, sums or windows in 30 days.
+    MonthlyInputsMissing "monthly.inputs_missing", Count, Mean("monthly_inputs_missing_mean"),
+        Monthly m => m.inputs_missing;
+    /// Expected inputs that failures put into counts, sums or windows twice in 30 days.
+    MonthlyInputsRepeated "monthly.inputs_repeated", Count, Mean("monthly_inputs_repeated_mean"),
+        Monthly m => m.inputs_repeated;
 }
 
 /// A total for one input. It is rounded up, so that a small cost never reads as none.
@@ -496,8 +519,8 @@ impl Quantity {
     /// Whether a larger value is the better one.
     #[doc(hidden)]
     pub fn is_benefit(self) -> bool {
-        use Quantity::{Acknowledged, Throughput, ThroughputPerS, Unique};
-        matches!(self, Throughput | ThroughputPerS | Acknowledged | Unique)
+        use Quantity::{Acknowledged, Availability, Throughput, ThroughputPerS, Unique};
+        matches!(self, Throughput | ThroughputPerS | Acknowledged | Unique | Availability)
     }
 
     /// The quantity's definition, in one sentence.
@@ -533,6 +556,7 @@ impl Quantity {
             (Read::History(read) | Read::Both(_, read), Some(history)) => read(history),
             (Read::Run(_), Some(_)) | (Read::History(_), None) => None,
             (Read::BackPressure(read), _) => read(record.back_pressure.as_ref()?),
+            (Read::Monthly(read), _) => read(record.monthly.as_ref()?),
             (Read::Recovery(read), _) => read(&record.last_recovery()?),
             (Read::Cost(_) | Read::Output(_), _) => None,
         }
@@ -641,6 +665,13 @@ impl Quantity {
     #[doc(hidden)]
     pub fn needs_credits(self) -> bool {
         matches!(self.entry().read, Read::BackPressure(_))
+    }
+
+    /// Whether only runs whose failures have rates have the quantity. Files about other runs do not
+    /// mention it.
+    #[doc(hidden)]
+    pub fn is_monthly(self) -> bool {
+        matches!(self.entry().read, Read::Monthly(_))
     }
 
     /// The quantity's value in one recovery; `None` if there is none, and for quantities of the

@@ -11,6 +11,7 @@ use crate::format::coverage::RunCoverage;
 use crate::format::evidence::Unproven;
 use crate::format::grounds::Grounds;
 use crate::format::history::History;
+use crate::format::monthly::Monthly;
 pub use crate::format::overhead::{BackPressure, Overhead, Traffic};
 pub use crate::format::recovery::{Disruption, PlannedStop, Recovery, Rescaling};
 pub use crate::format::source_lag::SourceLag;
@@ -195,7 +196,8 @@ pub struct RunIdentity {
     pub planted: Option<String>,
     /// The seed of all random choices in the run.
     pub seed: u64,
-    /// The index of the run within its seed, from 0, in a case with `strata` or a stepped fault.
+    /// The index of the run within its seed, from 0, in a case with `strata`, a stepped fault, or
+    /// failures that are tried one by one.
     pub stratum: Option<u32>,
     /// Where the run was made. Strategies have `events`, `turmoil` or `both` (under `sample`,
     /// whichever this seed ran in). Simulated services have `service`, real processes in real time
@@ -282,6 +284,14 @@ pub struct Record {
     /// Where this run put the stepped fault; `None` if no fault is stepped.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub step: Option<Step>,
+    /// The machine of this run, if the case tries a fault at any machine: `count`, `count/1`,
+    /// `the standby of count`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub failed_machine: Option<String>,
+    /// What the failures of this seed cost in a month; `None` unless they have rates, and all their
+    /// runs show a result.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub monthly: Option<Monthly>,
     /// The faults that were never injected.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub unreached: Vec<Unreached>,
@@ -499,8 +509,10 @@ impl Record {
     }
 
     /// Recovery from the last fault that had an effect; the `recovery.*` quantities are about this one.
+    /// A lasting nuisance counts only if no other fault had an effect.
     pub fn last_recovery(&self) -> Option<Recovery> {
-        self.faults.iter().rev().find_map(|fault| fault.recovery)
+        let recoveries = self.faults.iter().filter_map(|fault| fault.recovery);
+        recoveries.max_by_key(|recovery| !recovery.is_of_nuisance)
     }
 }
 

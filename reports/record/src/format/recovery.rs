@@ -43,6 +43,10 @@ pub struct Recovery {
     /// never stopped. `None` for services, and in records of earlier releases.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub running_again: Option<Time>,
+    /// Whether the fault is a lasting nuisance that leaves no backlog, such as some packet loss. Its
+    /// times are then those of the run without the other faults, and theirs do not include it.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_of_nuisance: bool,
 }
 
 impl Recovery {

@@ -48,12 +48,10 @@ impl AccountedCounts {
 /// A count by the account of a run; `None` if the comparison of outputs stands.
 fn by_account(quantity: Quantity, record: &Record) -> Option<u64> {
     let account = record.counts.inputs?;
-    let have_outputs_moved =
-        account.depends_on_time && (account.missing > 0 || !record.shown_guarantee().gap);
     match quantity {
         Quantity::InputsMissing => Some(account.missing),
         Quantity::InputsRepeated => Some(account.repeated),
-        Quantity::Lost if have_outputs_moved => Some(0),
+        Quantity::Lost => Some(record.counts.shown_lost(record.observed)),
         // The unexplained outputs include the unexpected ones.
         Quantity::Wrong => Some(account.unexplained),
         Quantity::Unexpected => Some(0),

@@ -1,6 +1,6 @@
 //! Adds up the conditions of several runs.
 
-use crate::format::conditions::Conditions;
+use crate::format::conditions::{Conditions, NuisanceCost};
 
 impl Conditions {
     /// Adds the conditions of another run, and keeps the worse of each.
@@ -30,5 +30,15 @@ impl Conditions {
         self.latency_rise_ns = self.latency_rise_ns.max(other.latency_rise_ns);
         self.time_error_ppm = self.time_error_ppm.max(other.time_error_ppm);
         self.timeout_in_reach = self.timeout_in_reach.max(other.timeout_in_reach);
+        if let Some(other) = other.nuisances {
+            let own = self.nuisances.unwrap_or_default();
+            self.nuisances = Some(NuisanceCost {
+                lost: own.lost.max(other.lost),
+                duplicates: own.duplicates.max(other.duplicates),
+                inputs_missing: own.inputs_missing.max(other.inputs_missing),
+                inputs_repeated: own.inputs_repeated.max(other.inputs_repeated),
+                delay_ns: own.delay_ns.max(other.delay_ns),
+            });
+        }
     }
 }

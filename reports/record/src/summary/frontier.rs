@@ -1,9 +1,11 @@
 //! Which rows can be recommended, and their Pareto frontier for each guarantee.
 //!
-//! A row counts with its worst run, for its guarantee and for its numbers.
+//! A row counts with its worst run, and a [`Design`] with its worst row, for its guarantee and for
+//! its numbers.
 
 use crate::format::quantity::Quantity;
 use crate::format::record::{Status, ValueClass};
+use crate::summary::design::Design;
 use crate::summary::measure::{Certainty, Extent};
 use crate::summary::row::Row;
 use crate::words::history::main_guarantees;
@@ -11,7 +13,7 @@ use crate::words::outcome::Delivery;
 use crate::words::{INCOMPLETE, title};
 use aftermath_units::sorting::{sort, sort_by};
 use std::cmp::Reverse;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The guarantee that every run of a row showed.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -22,8 +24,8 @@ pub enum Observed {
     History(String),
 }
 
-/// Why a row is on no frontier, whatever its numbers are.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+/// Why a row is on no frontier, whatever its numbers are. The gravest reason comes first.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum Objection {
     /// A claimed guarantee or an expectation was violated.
     Broken,
@@ -155,20 +157,21 @@ pub fn conditions(setting: &BTreeMap<String, Vec<String>>) -> Vec<&String> {
     lines.filter(|(section, line)| is_condition(section, line)).map(|(_, line)| line).collect()
 }
 
-/// For each row, whether it has the job, load and faults that most rows with faults share. Of
+/// For each design, whether it has the job, load and faults that most designs with faults share. Of
 /// equally large groups, the first counts.
-fn comparable(rows: &[Row]) -> Vec<bool> {
-    fn of(row: &Row) -> Vec<&String> {
-        row.setting.as_ref().map_or_else(Vec::new, conditions)
+fn comparable(designs: &[Design]) -> Vec<bool> {
+    fn of<'a>(design: &Design<'a>) -> BTreeSet<Vec<&'a String>> {
+        let of_row = |row: &&'a Row| row.setting.as_ref().map_or_else(Vec::new, conditions);
+        design.rows.iter().map(of_row).collect()
     }
     let mut groups = BTreeMap::new();
-    for (at, row) in rows.iter().enumerate() {
-        if row[Quantity::FaultsStruck].total > 0 {
-            groups.entry(of(row)).or_insert((0, Reverse(at))).0 += 1;
+    for (at, design) in designs.iter().enumerate() {
+        if design.rows[0][Quantity::FaultsStruck].total > 0 {
+            groups.entry(of(design)).or_insert((0, Reverse(at))).0 += 1;
         }
     }
     let largest = groups.into_iter().max_by_key(|(_, rank)| *rank).map(|(shared, _)| shared);
-    rows.iter().map(|row| largest.as_ref().is_none_or(|largest| *largest == of(row))).collect()
+    designs.iter().map(|it| largest.as_ref().is_none_or(|largest| *largest == of(it))).collect()
 }
 
 /// A row that has both quantities of a trade-off.
@@ -178,7 +181,7 @@ pub struct Point<'a> {
     pub x: Extent,
     pub y: Extent,
     pub observed: Result<Observed, Objection>,
-    /// Whether the row has the [`conditions`] that most rows with faults share.
+    /// Whether the design of the row has the [`conditions`] that most designs with faults share.
     pub is_comparable: bool,
 }
 
@@ -192,14 +195,34 @@ impl Point<'_> {
     }
 }
 
-/// The points of the rows that have both quantities.
+/// The points of the rows that have both quantities, in the order of the rows.
 pub fn points(rows: &[Row], [x, y]: [Quantity; 2]) -> Vec<Point<'_>> {
-    let point = |(row, is_comparable)| {
-        let x = Extent::of(row, x)?;
-        let y = Extent::of(row, y)?;
-        Some(Point { row, x, y, observed: Observed::of(row), is_comparable })
-    };
-    rows.iter().zip(comparable(rows)).filter_map(point).collect()
+    let designs = Design::all(rows);
+    let mut points = Vec::new();
+    for (design, is_comparable) in designs.iter().zip(comparable(&designs)) {
+        points.extend(design.rows.iter().filter_map(|row| {
+            let (x, y) = (Extent::of(row, x)?, Extent::of(row, y)?);
+            Some(Point { row, x, y, observed: Observed::of(row), is_comparable })
+        }));
+    }
+    points.sort_by_key(|point| std::ptr::from_ref(point.row));
+    points
+}
+
+/// The designs that have both quantities, each with the point of its worst values. Only these points
+/// can be recommended.
+pub fn design_points(rows: &[Row], axes: [Quantity; 2]) -> Vec<(Design<'_>, Point<'_>)> {
+    let designs = Design::all(rows);
+    let comparable = comparable(&designs);
+    let mut points = Vec::new();
+    for (design, is_comparable) in designs.into_iter().zip(comparable) {
+        let [Some(x), Some(y)] = axes.map(|quantity| design.extent(quantity)) else { continue };
+        let drifts = |row: &&Row| axes.iter().any(|quantity| Drift::of(row, *quantity).is_some());
+        let row = design.rows.iter().copied().find(drifts).unwrap_or(design.worst_row(axes[0]));
+        let point = Point { row, x, y, observed: design.observed(), is_comparable };
+        points.push((design, point));
+    }
+    points
 }
 
 /// The points that give a guarantee and that no other such point beats on both axes.
@@ -301,7 +324,7 @@ mod tests {
     /// Each frontier as "guarantee: strategy strategy".
     fn found(records: &[Record], axes: [Quantity; 2]) -> Vec<String> {
         let rows = Report::of(records, &[]).rows;
-        let points = points(&rows, axes);
+        let points: Vec<_> = design_points(&rows, axes).into_iter().map(|(_, it)| it).collect();
         let text = |frontier: &Frontier| {
             let names: Vec<_> = frontier.points.iter().map(|at| points[*at].row.label()).collect();
             format!("{}: {}", frontier.guarantee.words(), names.join(" "))
@@ -375,6 +398,21 @@ mod tests {
         let mut records = [run("mild", 400, 1), run("a", 900, 50), run("b", 500, 60)];
         records[0].setting.insert("fault".to_owned(), vec!["pause".to_owned()]);
         assert_eq!(found(&records, AXES), ["exactly once: b a"]);
+    }
+
+    #[test]
+    fn a_design_is_placed_by_the_worst_of_its_faults() {
+        let mut records =
+            [run("a", 400, 1), run("a", 900, 1), run("b", 500, 60), run("b", 600, 60)];
+        for (record, node) in records.iter_mut().zip(["join", "sum", "join", "sum"]) {
+            record.run.case = node.to_owned();
+            record.setting.insert("fault".to_owned(), vec![node.to_owned()]);
+        }
+        assert_eq!(found(&records, AXES), ["exactly once: b a"]);
+        records[1].counts.duplicates = 1;
+        assert_eq!(found(&records, AXES), ["exactly once: b", "at least once: b a"]);
+        records[0].counts.lost = 1;
+        assert_eq!(found(&records, AXES), ["exactly once: b"]);
     }
 
     #[test]

@@ -8,9 +8,11 @@
 use crate::format::quantity::Quantity;
 use crate::format::record::Status;
 use crate::summary::cost;
+use crate::summary::design::Design;
 use crate::summary::frontier::{Observed, conditions};
 use crate::summary::row::Row;
 use crate::words::outcome::Delivery;
+use std::collections::BTreeSet;
 
 /// A latency counts as raised if it is more than this many times that of a weaker guarantee.
 pub const RAISED: f64 = 1.1;
@@ -31,10 +33,12 @@ impl<'a> ThreeGuarantees<'a> {
     /// The comparison among the rows of one scenario; `None` if they lack a guarantee. Of several,
     /// it prefers one with transactions, then one with bounded memory, and then the cheapest.
     pub fn of(rows: &'a [Row]) -> Option<ThreeGuarantees<'a>> {
-        let lossy = rows_with(Delivery::AtMostOnce, rows);
-        let exact = rows_with(Delivery::ExactlyOnce, rows);
-        let repeating = rows_with(Delivery::AtLeastOnce, rows).into_iter();
-        let all = repeating.filter_map(|row| ThreeGuarantees::around(row, &lossy, &exact));
+        let designs = Design::all(rows);
+        let lossy = rows_with(Delivery::AtMostOnce, &designs);
+        let exact = rows_with(Delivery::ExactlyOnce, &designs);
+        let repeating = rows_with(Delivery::AtLeastOnce, &designs).into_iter();
+        let all =
+            repeating.filter_map(|row| ThreeGuarantees::around(row, &designs, &lossy, &exact));
         let overhead = cost::for_ranking(rows);
         all.min_by_key(|compared| {
             let row = compared.at_least_once;
@@ -44,14 +48,29 @@ impl<'a> ThreeGuarantees<'a> {
     }
 
     /// Finds the partners of a row that is at least once.
-    fn around(row: &'a Row, lossy: &[&'a Row], exact: &[&'a Row]) -> Option<ThreeGuarantees<'a>> {
-        let job = conditions(row.setting.as_ref()?);
-        let has_same_job =
-            |other: &&Row| other.setting.as_ref().is_some_and(|setting| conditions(setting) == job);
+    fn around(
+        row: &'a Row,
+        designs: &[Design<'a>],
+        lossy: &[&'a Row],
+        exact: &[&'a Row],
+    ) -> Option<ThreeGuarantees<'a>> {
+        let of_design = |row: &Row| -> Option<BTreeSet<Vec<&String>>> {
+            let design =
+                designs.iter().find(|it| it.rows.iter().any(|own| std::ptr::eq(*own, row)))?;
+            design.rows.iter().map(|row| Some(conditions(row.setting.as_ref()?))).collect()
+        };
+        let job = Some(of_design(row)?);
+        let has_same_job = |other: &&Row| of_design(other) == job;
         let lossy = lossy.iter().copied().filter(has_same_job);
         let at_most_once = lossy.min_by_key(|other| other.case != row.case)?;
 
-        let twins = || exact.iter().copied().filter(|other| differ_only_in_sink(row, other));
+        let twins = || {
+            exact
+                .iter()
+                .copied()
+                .filter(|other| differ_only_in_sink(row, other))
+                .filter(has_same_job)
+        };
         let transactional = twins().find(|twin| twin.commits());
         let deduplicating =
             twins().find(|twin| !twin.commits() && twin.conditions.deduplicating_reader.is_some());
@@ -85,7 +104,7 @@ impl<'a> ThreeGuarantees<'a> {
 }
 
 /// The rows of simulated stream jobs that held, and showed this guarantee.
-fn rows_with(delivery: Delivery, rows: &[Row]) -> Vec<&Row> {
+fn rows_with<'a>(delivery: Delivery, designs: &[Design<'a>]) -> Vec<&'a Row> {
     let has_shown = |row: &&Row| {
         let is_stream_job = row.history.is_none() && !row.is_of_service();
         let has_held = row.case_verdict.is_none_or(|verdict| verdict == Status::Held);
@@ -93,11 +112,18 @@ fn rows_with(delivery: Delivery, rows: &[Row]) -> Vec<&Row> {
         let is_comparable = is_stream_job && !row.has_drawn_faults;
         is_comparable && has_held && Observed::of(row) == Ok(Observed::Delivery(delivery))
     };
-    rows.iter().filter(has_shown).collect()
+    // Of the rows of a design, the slowest of those with its weakest guarantee stands for it.
+    let of_design = |design: &Design<'a>| {
+        let rows: Vec<&Row> = design.rows.iter().copied().filter(has_shown).collect();
+        let is_weakest = design.observed() == Ok(Observed::Delivery(delivery)) && !rows.is_empty();
+        is_weakest.then(|| Design { rows }.worst_row(Quantity::NormalAgain))
+    };
+    designs.iter().filter_map(of_design).collect()
 }
 
 fn differ_only_in_sink(a: &Row, b: &Row) -> bool {
     let (Some(of_a), Some(of_b)) = (&a.setting, &b.setting) else { return false };
-    let [of_a, of_b] = [of_a, of_b].map(|all| all.iter().filter(|(section, _)| *section != "sink"));
+    let [of_a, of_b] = [of_a, of_b]
+        .map(|all| all.iter().filter(|(section, _)| !matches!(section.as_str(), "sink" | "fault")));
     a.strategy == b.strategy && a.options == b.options && of_a.eq(of_b)
 }

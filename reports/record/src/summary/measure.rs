@@ -6,7 +6,7 @@ use crate::format::record::ValueClass;
 use crate::summary::cost;
 use crate::summary::row::Row;
 use crate::summary::spread::Spread;
-use crate::words::{amount, in_unit, percent, time};
+use crate::words::{amount, availability, in_unit, percent, time};
 
 /// A short name for the quantity that runs with a reference run and runs with a history each have.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -109,7 +109,7 @@ impl Axes {
 }
 
 /// How much is known about the worst value of an [`Extent`].
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum Certainty {
     /// Every run measured the quantity.
     Exact,
@@ -235,6 +235,7 @@ pub fn rounded_up(quantity: Quantity, value: f64) -> String {
             let step = 10_u64.pow(ns.checked_ilog10().unwrap_or(0).saturating_sub(2));
             time(ns.div_ceil(step).saturating_mul(step) as f64)
         }
+        _ if quantity == Quantity::Availability => availability(value),
         Unit::Millionths => percent(value),
         unit => in_unit(unit, value),
     }

@@ -19,6 +19,7 @@
 //! | the numbers beside the outcome of a row | [`harm`] |
 //! | the settings that rows share | [`setting`] |
 //! | the overhead beside an outcome: network or CPU time | [`cost`] |
+//! | the rows that differ only in their faults | [`design`], with [`tried`] |
 //! | comparing rows by two quantities | [`measure`], [`frontier`] |
 //! | the rows that compare the three guarantees | [`guarantees`] |
 //! | the faults that met each protocol point | [`coverage`] |
@@ -32,6 +33,7 @@ pub mod application_runs;
 mod conditions;
 pub mod cost;
 pub mod coverage;
+pub mod design;
 pub mod findings;
 pub mod frontier;
 pub mod guarantees;
@@ -52,6 +54,7 @@ mod swept_runs;
 pub mod symptom;
 pub mod system_runs;
 pub mod timed_crashes;
+pub mod tried;
 mod worst_runs;
 
 pub use crate::format::step::Stepping;

@@ -16,7 +16,8 @@ use crate::summary::step_table::StepTable;
 use crate::summary::success::Standing;
 use crate::summary::swept_runs::{SweptRuns, is_swept};
 use crate::summary::system_runs::SystemRuns;
-use crate::summary::worst_runs::WorstRuns;
+use crate::summary::tried::Tried;
+use crate::summary::worst_runs::{WorstRun, WorstRuns};
 use crate::words::outcome::{NO_GUARANTEE, Outcome};
 use crate::words::{self, guarantee, options_label};
 use std::collections::{BTreeMap, BTreeSet};
@@ -107,6 +108,8 @@ pub struct Row {
     pub shown: Guarantee,
     /// The faults of all runs, as nouns in a sentence: "a lost machine".
     pub faults: Vec<String>,
+    /// The same faults by their role, with their places.
+    pub tried: Tried,
     /// Set if the runs are judged by their histories. Then `aftermath_terminal::history_summary` has the
     /// words for the row, and [`Row::outcome`] and [`Row::harms`] do not apply.
     pub history: Option<Box<HistoryRuns>>,
@@ -385,7 +388,23 @@ impl Row {
     /// The replay command of the run with the worst value of a quantity. A value that is unknown or
     /// a lower bound is worse than any exact one.
     pub fn worst_replay(&self, quantity: Quantity) -> Option<&str> {
-        self.worst_runs.replay(quantity)
+        Some(&self.worst_runs.get(quantity)?.replay)
+    }
+
+    /// The faults of that run.
+    pub fn worst_faults(&self, quantity: Quantity) -> Option<&Tried> {
+        Some(&self.worst_runs.get(quantity)?.tried)
+    }
+
+    /// Whether its case tries failures one by one.
+    pub fn has_several_failures(&self) -> bool {
+        let mut faults = self.setting.iter().filter_map(|it| it.get("fault")).flatten();
+        self.tried.is_at_any_machine || faults.any(|fault| fault.contains("per_month = "))
+    }
+
+    /// Whether some run has the `monthly.*` quantities.
+    pub fn has_month(&self) -> bool {
+        self[Quantity::MonthlyLost].n > 0
     }
 
     /// Bytes of one cause per tuple bytes, ppm; `None` when the cause does not occur or there are
@@ -440,6 +459,7 @@ impl Row {
             observed: record.observed,
             shown: record.shown_guarantee(),
             faults: Vec::new(),
+            tried: Tried::default(),
             history: None,
             system: None,
             swept: is_swept(record).then(Box::default),
@@ -545,7 +565,8 @@ impl Row {
 
     /// Adds every [`Quantity`] of a run, its inputs and its traffic.
     fn add_numbers(&mut self, record: &Record) {
-        let replay = Arc::from(record.replay.as_str());
+        let run = Arc::new(WorstRun { replay: record.replay.clone(), tried: Tried::of(record) });
+        self.tried.merge(&run.tried);
         let is_untimed = has_long_fault(record);
         for quantity in Quantity::ALL {
             if is_untimed && matches!(quantity, Quantity::Stopped | Quantity::NormalAgain) {
@@ -556,7 +577,7 @@ impl Row {
             let has_no_outage = *quantity == Quantity::Affected && reading == Reading::Undisturbed;
             let weight_ppm = if has_no_outage { 0 } else { record.weight_ppm() };
             self.numbers[*quantity as usize].add_reading(reading, weight_ppm);
-            self.worst_runs.add(*quantity, reading, record, &replay);
+            self.worst_runs.add(*quantity, reading, record, &run);
         }
         self.accounted.add(record);
         if self.candidates.len() < CANDIDATES_MAX {
@@ -584,7 +605,8 @@ fn exact_value(quantity: Quantity, record: &Record) -> Option<f64> {
 
 /// Whether a run recovered from faults that started at different times.
 fn recovers_again(record: &Record) -> bool {
-    let mut recovered = record.faults.iter().filter(|fault| fault.recovery.is_some());
+    let mut recovered =
+        record.faults.iter().filter(|fault| fault.recovery.is_some_and(|it| !it.is_of_nuisance));
     recovered.next().is_some_and(|first| recovered.any(|fault| fault.at_ns != first.at_ns))
 }
 

@@ -1,8 +1,9 @@
-//! The replay command of the worst run of a row, for each quantity.
+//! The replay command and the faults of the worst run of a row, for each quantity.
 
 use crate::format::quantity::{Number, Quantity};
 use crate::format::reading::Reading;
 use crate::format::record::Record;
+use crate::summary::tried::Tried;
 use std::cmp::Reverse;
 use std::sync::Arc;
 
@@ -18,23 +19,29 @@ struct Rank {
     run: Reverse<(u64, Option<u32>)>,
 }
 
-/// The rank and the replay command of the worst run, by [`Quantity`]; `None` if no run has the
+/// The worst run with its rank, by [`Quantity`]; `None` if no run has the
 /// quantity.
 #[derive(Clone, PartialEq, Debug)]
-pub(crate) struct WorstRuns(Vec<Option<(Rank, Arc<str>)>>);
+pub(crate) struct WorstRuns(Vec<Option<(Rank, Arc<WorstRun>)>>);
+
+#[derive(PartialEq, Debug)]
+pub(crate) struct WorstRun {
+    pub replay: String,
+    pub tried: Tried,
+}
 
 impl WorstRuns {
     pub fn new() -> WorstRuns {
         WorstRuns(vec![None; Quantity::ALL.len()])
     }
 
-    /// `replay` is the command of the record, which its quantities share.
+    /// `run` describes the record, and its quantities share it.
     pub fn add(
         &mut self,
         quantity: Quantity,
         reading: Reading,
         record: &Record,
-        replay: &Arc<str>,
+        run: &Arc<WorstRun>,
     ) {
         let (in_doubt, value) = match reading {
             Reading::Measured(Number::Exactly(value)) => (false, i128::from(value)),
@@ -47,11 +54,11 @@ impl WorstRuns {
         let rank = Rank { in_doubt, cost, run: Reverse((record.run.seed, record.run.stratum)) };
         let worst = &mut self.0[quantity as usize];
         if worst.as_ref().is_none_or(|(earlier, _)| rank > *earlier) {
-            *worst = Some((rank, Arc::clone(replay)));
+            *worst = Some((rank, Arc::clone(run)));
         }
     }
 
-    pub fn replay(&self, quantity: Quantity) -> Option<&str> {
-        self.0[quantity as usize].as_ref().map(|(_, replay)| &**replay)
+    pub fn get(&self, quantity: Quantity) -> Option<&WorstRun> {
+        self.0[quantity as usize].as_ref().map(|(_, run)| &**run)
     }
 }

@@ -10,6 +10,7 @@
 pub mod application;
 pub mod history;
 pub mod inputs;
+pub mod matrix;
 pub mod outcome;
 pub mod step_run;
 mod transactions;
@@ -215,6 +216,11 @@ pub fn time(ns: f64) -> String {
     }
 }
 
+/// An availability in ppm, with all its nines: "99.9987 %".
+pub fn availability(ppm: f64) -> String {
+    format!("{} %", decimals(ppm.floor() / 10_000.0, 4))
+}
+
 /// Parts per million as a percentage with two digits: "13 %", "4.3 %", "0.05 %".
 pub fn share(ppm: f64) -> String {
     let percent = ppm / 10_000.0;
@@ -380,6 +386,11 @@ pub fn title(quantity: Quantity) -> &'static str {
         Quantity::DedupBytes => "memory for deduplication",
         Quantity::RunningAgain => "time to run again",
         Quantity::PeakSourceLag => "peak source lag",
+        Quantity::MonthlyDowntime => "downtime per month",
+        Quantity::Availability => "availability",
+        Quantity::MonthlyLostTime => "lost time per month",
+        Quantity::MonthlyLost => "lost outputs per month",
+        Quantity::MonthlyDuplicates => "duplicates per month",
         Quantity::LagMax => "maximum latency",
         Quantity::LagMean => "mean latency",
         Quantity::LagP99 | Quantity::LatencyP99 => "p99 latency",

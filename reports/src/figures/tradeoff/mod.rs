@@ -4,7 +4,6 @@
 //! The figure has no key. Names, values and guarantees are written at the points, and the spread of
 //! the runs is left to the page.
 
-mod case_name;
 mod chart;
 mod dot;
 mod labels;
@@ -23,14 +22,15 @@ use aftermath_record::measure::{Axes, Extent, title};
 use aftermath_record::outcome::NO_GUARANTEE;
 use aftermath_record::quantity::Quantity;
 use aftermath_record::row::Row;
+use aftermath_record::words::matrix::MatrixCase;
 use aftermath_record::words::{list, plural};
 use aftermath_terminal::guarantees::GuaranteeCosts;
+use aftermath_terminal::headline::faults;
 use aftermath_terminal::remarks::varying_overhead;
 use aftermath_terminal::systems::scenario_title;
-use case_name::CaseName;
 use chart::Chart;
 use dot::Dot;
-use names::Names;
+use names::{Entry, Names};
 use scale::Scale;
 
 const PANELS_MAX: usize = 12;
@@ -82,7 +82,7 @@ pub(crate) fn suits_histories(rows: &[Row], axes: Axes) -> bool {
 /// Whether the rows are of several cases, and some of these are of a matrix.
 pub(crate) fn has_matrix(rows: &[Row]) -> bool {
     rows.iter().any(|row| row.case != rows[0].case)
-        && rows.iter().any(|row| !CaseName::of(&row.case).settings.is_empty())
+        && rows.iter().any(|row| !MatrixCase::of(&row.case).settings.is_empty())
 }
 
 pub(crate) fn draw(rows: &[Row], axes: [Quantity; 2], layout: Layout) -> Drawing {
@@ -96,8 +96,19 @@ pub(crate) fn draw(rows: &[Row], axes: [Quantity; 2], layout: Layout) -> Drawing
         return sheet.finish();
     }
     let names = Names::of(rows);
-    let frontiers = frontier::frontiers(&points);
-    let dots = dots(rows, &points, &names, &frontiers);
+    let (designs, worst): (Vec<_>, Vec<_>) =
+        frontier::design_points(rows, axes).into_iter().unzip();
+    let frontiers = frontier::frontiers(&worst);
+    let picked = frontiers.iter().flat_map(|frontier| &frontier.points);
+    let picked: Vec<&Row> = picked.flat_map(|at| &designs[*at].rows).copied().collect();
+    let dots = dots(rows, &points, &names, &picked);
+    let entries: Vec<Entry> = designs.iter().map(|design| names.of_design(rows, design)).collect();
+    let choice = |(point, entry)| Dot { point, row: 0, entry, is_pick: true };
+    let choices: Vec<Dot<'_>> = worst.iter().zip(&entries).map(choice).collect();
+    let compared = worst.iter().zip(&designs).filter(|(point, _)| point.is_comparable);
+    let compared: Vec<Row> =
+        compared.flat_map(|(_, it)| &it.rows).map(|row| (*row).clone()).collect();
+    let tried = faults(&compared).filter(|_| rows.iter().all(|row| row.history.is_none()));
     let (xs, ys): (Vec<_>, Vec<_>) = points.iter().map(|point| (point.x, point.y)).unzip();
     let scales = [Scale::of(axes[0], &xs), Scale::of(axes[1], &ys)];
     let panels = panels(&dots, &names);
@@ -107,17 +118,24 @@ pub(crate) fn draw(rows: &[Row], axes: [Quantity; 2], layout: Layout) -> Drawing
         .map(|dots| Chart::new(&scales, &names.panels[dots[0].entry.panel], dots))
         .collect();
     let columns = names.columns().min(layout.columns_max).min(charts.len());
-    sheet.paragraph(&hint(&points, axes, &names), TEXT, Weight::Regular);
+    let mut hint = hint(&points, axes, &names);
+    if designs.iter().any(|design| design.rows.len() > 1) {
+        hint += " Picks take the worst of the cases that differ only in their faults.";
+    }
+    if !picked.is_empty() {
+        hint += " A grey disc marks a pick.";
+    }
+    sheet.paragraph(&hint, TEXT, Weight::Regular);
     // Below several lines of panels, the answer would be out of sight.
     if charts.len() > columns {
-        sheet.tables(&frontiers, &dots);
+        sheet.tables(&frontiers, &choices, tried.as_deref());
     }
     let height = if charts.len() == 1 { layout.heights.0 } else { layout.heights.1 };
     for line in charts.chunks(columns) {
         sheet.charts(line, columns as i32, height, &scales[1].title);
     }
     if charts.len() <= columns {
-        sheet.tables(&frontiers, &dots);
+        sheet.tables(&frontiers, &choices, tried.as_deref());
     }
     sheet.bottom += 8;
     for note in notes(rows, &points, drawn) {
@@ -147,10 +165,10 @@ impl Sheet {
         self.bottom = text::write(&mut self.drawing.scene, at, Anchor::Start, &lines);
     }
 
-    fn tables(&mut self, frontiers: &[Frontier], dots: &[Dot<'_>]) {
+    fn tables(&mut self, frontiers: &[Frontier], dots: &[Dot<'_>], tried: Option<&str>) {
         for frontier in frontiers {
             let room = (self.left, self.bottom + 12, self.right);
-            self.bottom = picks::table(&mut self.drawing.scene, room, frontier, dots);
+            self.bottom = picks::table(&mut self.drawing.scene, room, frontier, dots, tried);
         }
     }
 
@@ -182,13 +200,13 @@ fn dots<'a>(
     rows: &[Row],
     points: &'a [Point<'a>],
     names: &'a Names,
-    frontiers: &[Frontier],
+    picked: &[&Row],
 ) -> Vec<Dot<'a>> {
     let mut dots = Vec::new();
     // Points are in the order of their rows.
     for (row, (own, entry)) in rows.iter().zip(&names.entries).enumerate() {
         if let Some(point) = points.get(dots.len()).filter(|point| std::ptr::eq(point.row, own)) {
-            let is_pick = frontiers.iter().any(|frontier| frontier.points.contains(&dots.len()));
+            let is_pick = picked.iter().any(|pick| std::ptr::eq(*pick, own));
             dots.push(Dot { point, row, entry, is_pick });
         }
     }

@@ -4,10 +4,11 @@
 //! *group*. Each group has a panel, unless that would compare nothing: if no strategy is in two
 //! groups, or if most groups have a single row.
 
-use super::case_name::{CaseName, magnitude};
 use crate::style;
 use aftermath_record::row::Row;
+use aftermath_record::summary::design::Design;
 use aftermath_record::words::distinct;
+use aftermath_record::words::matrix::MatrixCase;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Keys that change the job and not its protection. A curve follows one only if it must.
@@ -22,6 +23,7 @@ pub(super) struct Names {
     pub varied: Vec<String>,
 }
 
+#[derive(Clone)]
 pub(super) struct Entry {
     /// The colour and the marker; see [`style::marker`].
     pub series: usize,
@@ -104,6 +106,17 @@ impl Names {
         Names { entries, panels, varied }
     }
 
+    /// The names of a design among `rows`, which leave out its faults.
+    pub fn of_design(&self, rows: &[Row], design: &Design) -> Entry {
+        let at = rows.iter().position(|row| std::ptr::eq(row, design.rows[0]));
+        let entry = self.entries[at.expect("the design is of these rows")].clone();
+        if design.rows.len() == 1 {
+            return entry;
+        }
+        let setting = Some(design.case()).filter(|case| case != "base").unwrap_or_default();
+        Entry { subject: design.rows[0].label(), setting: setting.replace('=', " = "), ..entry }
+    }
+
     /// The number of panels beside each other. With two keys for the panels, a line of panels has
     /// one value of the first key.
     pub fn columns(&self) -> usize {
@@ -117,7 +130,7 @@ impl Names {
 }
 
 fn coordinates(rows: &[Row]) -> Vec<Coordinates<'_>> {
-    let cases: Vec<CaseName<'_>> = rows.iter().map(|row| CaseName::of(&row.case)).collect();
+    let cases: Vec<MatrixCase<'_>> = rows.iter().map(|row| MatrixCase::of(&row.case)).collect();
     let mut values: BTreeMap<(&str, &str), BTreeSet<&str>> = BTreeMap::new();
     for case in &cases {
         for (key, value) in &case.settings {
@@ -159,4 +172,23 @@ fn strategies(rows: &[Row]) -> Vec<String> {
         None => row.strategy.clone(),
     };
     rows.iter().map(name).collect()
+}
+
+/// The size of a value such as `3`, `250ms` or `2GB`, for the order of the values of one key.
+fn magnitude(value: &str) -> Option<f64> {
+    let end = value.find(|c: char| !c.is_ascii_digit() && !"._".contains(c)).unwrap_or(value.len());
+    let factor = match value[end..].trim() {
+        "ns" => 1e-9,
+        "us" | "µs" => 1e-6,
+        "ms" => 1e-3,
+        "%" => 1e-2,
+        "m" | "min" => 60.0,
+        "h" => 3600.0,
+        "kB" | "KB" | "KiB" => 1e3,
+        "MB" | "MiB" => 1e6,
+        "GB" | "GiB" => 1e9,
+        "TB" | "TiB" => 1e12,
+        _ => 1.0,
+    };
+    Some(value[..end].replace('_', "").parse::<f64>().ok()? * factor)
 }

@@ -18,11 +18,13 @@ const LINES_MAX: usize = 24;
 const BESIDE_MIN: i32 = 600;
 
 /// Draws the table of a frontier below `top`, from `left` to `right`; returns its bottom.
+/// `tried` names the faults.
 pub(super) fn table(
     scene: &mut Scene,
     (left, top, right): (i32, i32, i32),
     frontier: &Frontier,
     dots: &[Dot<'_>],
+    tried: Option<&str>,
 ) -> i32 {
     let all: Vec<&Dot<'_>> = frontier.points.iter().map(|at| &dots[*at]).collect();
     let Some(first) = all.first() else { return top };
@@ -39,6 +41,7 @@ pub(super) fn table(
         text::lines(words, TEXT, Weight::Regular, colour, room)
     };
     let heading = format!("What to pick for {}", frontier.guarantee.words());
+    let heading = tried.map_or(heading.clone(), |tried| format!("{heading}, {tried}"));
     let heading = text::lines(&heading, 13, Weight::Bold, INK, right - left);
     let mut bottom = text::write(scene, (left, top), Anchor::Start, &heading);
     let mut row = |scene: &mut Scene, [limit, name, cost]: [Vec<Line>; 3], setting: &str| {

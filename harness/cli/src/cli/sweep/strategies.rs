@@ -74,7 +74,9 @@ impl Sweeper for StrategySweeper<'_> {
 
     fn sweep_case(&mut self, index: usize, session: &mut Session) -> Result<bool, UsageError> {
         let Request { args, seed, .. } = *self.request;
-        let case = &drawn_case(self.cases[index], seed);
+        // The sweep fails every machine itself.
+        let case = drawn_case(self.cases[index], seed);
+        let case = &Case { config: case.config.without_failures(), ..case.into_owned() };
         let pairs = self.request.pairs();
         let sweep = Sweep {
             has_demand: args.demand.guarantee.is_some(),

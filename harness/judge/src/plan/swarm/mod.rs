@@ -159,6 +159,7 @@ pub(crate) fn candidate(
         for_ns: lasting.then_some(length),
         draws: None,
         is_optional: false,
+        per_month: None,
     })
 }
 

@@ -10,6 +10,7 @@ mod explanation;
 mod operators;
 mod steps;
 
+use super::failures::FailuresSubject;
 use super::stepping::PlacedCase;
 use super::subject::StrategySubject;
 use crate::shrink::explanation::Description;
@@ -36,7 +37,10 @@ pub fn shrink(
     id: RunId,
     limits: &Limits,
 ) -> Result<Shrunk, ShrinkError> {
-    let mut case = PlacedCase::of(scenario, &drawn_case(case, id.seed), id).case.into_owned();
+    let mut case = match FailuresSubject::of(scenario, case, Worlds::Events, &Default::default()) {
+        Some(failures) => failures.placed(id, None),
+        None => PlacedCase::of(scenario, &drawn_case(case, id.seed), id).case.into_owned(),
+    };
     let (found, log) = StrategySubject::new(scenario, &case, Worlds::Events).run_and_log(id);
     case.config = written_out(&case.config, &log.plan, id);
     drop(log);

@@ -48,6 +48,8 @@ pub struct SteppedSubject<'a> {
     scenario: &'a Scenario,
     case: &'a Case,
     worlds: Worlds,
+    /// The number of the first step among the runs of a seed.
+    first: u32,
     /// The seed whose steps were made last, with their runs.
     made: RefCell<Option<(u64, Vec<JudgedRun>)>>,
 }
@@ -85,7 +87,12 @@ impl<'a> PlacedCase<'a> {
 
 impl<'a> SteppedSubject<'a> {
     pub fn new(scenario: &'a Scenario, case: &'a Case, worlds: Worlds) -> SteppedSubject<'a> {
-        SteppedSubject { scenario, case, worlds, made: RefCell::default() }
+        SteppedSubject { scenario, case, worlds, first: 0, made: RefCell::default() }
+    }
+
+    /// The same steps, if the runs of other failures come before them.
+    pub(super) fn numbered_from(self, first: u32) -> SteppedSubject<'a> {
+        SteppedSubject { first, ..self }
     }
 
     /// Returns `None` if `stop` was set before the last step.
@@ -111,7 +118,7 @@ impl<'a> SteppedSubject<'a> {
                 {
                     subject.set_reference(seed, known);
                 }
-                subject.run(RunId { seed, stratum: Some(number) })
+                subject.run(RunId { seed, stratum: Some(self.first + number) })
             };
             let is_stopped = stop.load(Ordering::Relaxed);
             let mut run = if is_stopped { stand_in.get_or_init(make).clone() } else { make() };
@@ -121,7 +128,7 @@ impl<'a> SteppedSubject<'a> {
         stand_in.get().is_none().then_some(runs)
     }
 
-    fn step(&self, id: RunId) -> Step {
+    pub(super) fn step(&self, id: RunId) -> Step {
         self.run(id).record.step.expect("every run is a step")
     }
 
@@ -148,7 +155,7 @@ impl Subject for SteppedSubject<'_> {
         if made.as_ref().is_none_or(|(seed, _)| *seed != id.seed) {
             *made = Some((id.seed, self.make_steps(id.seed, stop)?));
         }
-        made.as_ref().map(|(_, runs)| runs[id.stratum.unwrap_or(0) as usize].clone())
+        made.as_ref().map(|(_, runs)| runs[(id.stratum.unwrap_or(0) - self.first) as usize].clone())
     }
 
     fn trace(&self, id: RunId) -> Result<(String, String), RunError> {

@@ -109,5 +109,6 @@ fn fault(search: &Search, settings: FaultSettings, node: &str, delay: Nanos) -> 
         for_ns,
         draws: None,
         is_optional: false,
+        per_month: None,
     }
 }

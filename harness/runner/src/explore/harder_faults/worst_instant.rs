@@ -4,9 +4,10 @@
 use aftermath_record::quantity::Quantity;
 use aftermath_record::summary::Row;
 use aftermath_record::words::time;
-use aftermath_scenario::config::{Expect, FaultAt, FaultConfig, Scenario};
+use aftermath_scenario::config::{Case, Expect, FaultAt, FaultConfig, RunConfig, Scenario};
 use aftermath_scenario::values::Time;
 use aftermath_systems::protocol::Nanos;
+use std::collections::BTreeMap;
 
 /// Why the fault of a case is not stepped.
 pub enum Unstepped {
@@ -18,35 +19,79 @@ pub enum Unstepped {
     TooShort(String),
 }
 
-/// Steps the first fault of a scenario that has one case, whose runs so far are `row`. The other
-/// faults follow it at their usual distance. Expectations are removed, because they are about the
-/// faults as they were written.
+/// Steps the faults of a scenario that has one design, whose runs so far are `row`. Expectations are
+/// removed, because they are about the faults as they were written.
 ///
 /// # Errors
-/// Why the scenario was left as it is.
+/// Why the fault of some case cannot be stepped, or that none needs to be.
 pub fn step_fault(scenario: &mut Scenario, row: &Row) -> Result<(), Unstepped> {
-    let case = scenario.cases.first_mut();
-    let case = case.ok_or(Unstepped::Impossible("there is no case"))?;
+    let mut outcome = Err(Unstepped::Needless);
+    for case in &mut scenario.cases {
+        match step_case(case, row[Quantity::NormalAgain].max) {
+            Ok(()) => outcome = Ok(()),
+            Err(Unstepped::Needless) => {}
+            Err(why) => return Err(why),
+        }
+    }
+    outcome
+}
+
+fn step_case(case: &mut Case, recovery: Nanos) -> Result<(), Unstepped> {
     let config = &mut case.config;
-    if config.stepped_fault().is_some() {
+    let is_stepped = |fault: &FaultConfig| matches!(fault.at, FaultAt::Stepped { .. });
+    let mut failures = config.faults.iter().filter(|fault| config.is_failure(fault));
+    if config.stepped_fault().is_some() && failures.all(is_stepped) {
         return Err(Unstepped::Needless);
     }
     if case.draws.is_some() || config.swarm.is_some() {
         return Err(Unstepped::Impossible("each seed draws faults or settings"));
     }
-    let starts = earliest_starts(&config.faults);
-    let starts = starts.ok_or(Unstepped::Impossible("a fault waits for a protocol point"))?;
-    let mut faults: Vec<_> = starts.into_iter().zip(config.faults.iter().cloned()).collect();
-    faults.sort_by_key(|(start, _)| *start);
-    let (Some((first, _)), Some((last, _))) = (faults.first(), faults.last()) else {
+    let mut faults = Vec::new();
+    let owners = config.owners();
+    // The faults of each failure, and first those that are in every run.
+    let mut groups = BTreeMap::<_, Vec<FaultConfig>>::new();
+    for (fault, owner) in config.faults.iter().zip(owners) {
+        groups.entry(owner).or_default().push(fault.clone());
+    }
+    let has_failures = groups.keys().any(Option::is_some);
+    for (owner, group) in groups {
+        if (owner.is_none() && has_failures) || group.iter().any(is_stepped) {
+            if owner.is_none() && group.iter().any(|it| it.is_spread()) {
+                return Err(Unstepped::Impossible("another fault is spread over several runs"));
+            }
+            faults.extend(group);
+        } else {
+            faults.extend(stepped(config, group, recovery)?);
+        }
+    }
+    if faults.is_empty() {
         return Err(Unstepped::Impossible("the case has no fault"));
-    };
+    }
+    config.faults = faults;
+    case.expect = Expect::default();
+    Ok(())
+}
+
+/// Steps the first of the faults of one run. The others follow it at their usual distance, but
+/// lasting nuisances stay where they are.
+fn stepped(
+    config: &RunConfig,
+    faults: Vec<FaultConfig>,
+    recovery: Nanos,
+) -> Result<Vec<FaultConfig>, Unstepped> {
+    let starts = earliest_starts(&faults);
+    let starts = starts.ok_or(Unstepped::Impossible("a fault waits for a protocol point"))?;
+    let has_failure = !faults.iter().all(FaultConfig::is_lasting_nuisance);
+    let (nuisances, mut faults): (Vec<_>, Vec<_>) =
+        starts.into_iter().zip(faults).partition(|(_, it)| has_failure && it.is_lasting_nuisance());
+    faults.sort_by_key(|(start, _)| *start);
+    let (first, last) = (faults[0].0, faults[faults.len() - 1].0);
     let cycle = config.cycle_ns();
-    let needed = cycle + (last - first) + row[Quantity::NormalAgain].max;
+    let needed = cycle + (last - first) + recovery;
     let length = config.input.length_ns(config.pace);
     // The steps may start earlier than the fault, but not before the first checkpoint.
-    let earliest = cycle.min(*first);
-    let from = length.saturating_sub(needed + cycle).clamp(earliest, *first);
+    let earliest = cycle.min(first);
+    let from = length.saturating_sub(needed + cycle).clamp(earliest, first);
     if from + needed >= length {
         return Err(Unstepped::TooShort(format!(
             "the stream is too short to try the fault at every instant of a cycle of {}; make the \
@@ -55,6 +100,8 @@ pub fn step_fault(scenario: &mut Scenario, row: &Row) -> Result<(), Unstepped> {
             time((from + needed + cycle) as f64)
         )));
     }
+    // The targets of the other faults do not move, and would be hit twice.
+    let is_alone = faults.len() == 1;
     let mut previous = None;
     for (start, fault) in &mut faults {
         fault.at = match previous.replace(*start) {
@@ -63,19 +110,11 @@ pub fn step_fault(scenario: &mut Scenario, row: &Row) -> Result<(), Unstepped> {
                 stepped_from: Time(from),
                 span: None,
                 steps: None,
-                any_instance: Some(names_only_an_operator(fault)),
+                any_instance: Some(is_alone && names_only_an_operator(fault)),
             },
         };
     }
-    config.faults = faults.into_iter().map(|(_, fault)| fault).collect();
-    // The targets of the other faults do not move, and would be hit twice.
-    if config.faults.len() > 1
-        && let FaultAt::Stepped { any_instance, .. } = &mut config.faults[0].at
-    {
-        *any_instance = Some(false);
-    }
-    case.expect = Expect::default();
-    Ok(())
+    Ok(nuisances.into_iter().chain(faults).map(|(_, fault)| fault).collect())
 }
 
 fn names_only_an_operator(fault: &FaultConfig) -> bool {

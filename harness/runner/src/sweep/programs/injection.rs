@@ -105,7 +105,15 @@ impl Injection<'_> {
 }
 
 fn fault(settings: FaultSettings, node: &str, at: FaultAt, for_ns: Option<Nanos>) -> FaultConfig {
-    FaultConfig { settings, place: host(node), at, for_ns, draws: None, is_optional: false }
+    FaultConfig {
+        settings,
+        place: host(node),
+        at,
+        for_ns,
+        draws: None,
+        is_optional: false,
+        per_month: None,
+    }
 }
 
 fn settings_of(trial: &SweptFault) -> FaultSettings {

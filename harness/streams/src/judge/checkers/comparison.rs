@@ -5,16 +5,13 @@ use super::ReferenceFacts;
 use crate::judge::account::{AccountScope, InputAccount, NoAccount};
 use crate::judge::failovers::{Failover, failovers};
 use crate::judge::impact::{FaultFacts, fault_facts};
-use crate::judge::metrics::disruption::disruptions;
 use crate::judge::metrics::recovery::{FaultRecovery, recoveries};
-use crate::judge::metrics::running_again::running_again;
 use crate::judge::outages::{Outage, gave_up, outages, passed_by};
 use crate::judge::timeouts::is_out_of_time;
 use crate::world::Ended;
 use crate::world::run::RunLog;
 use aftermath_judge::ledger::{Ledger, show};
 use aftermath_judge::outputs::{Delivery, Names, Outputs};
-use aftermath_record::record::Recovery;
 use aftermath_systems::claim::{Answer, Situation};
 use aftermath_systems::operator::OperatorClass;
 use aftermath_systems::protocol::{Nanos, OperatorId, Payload, SemanticId};
@@ -39,6 +36,8 @@ pub struct Comparison<'a> {
     pub out_of_time: bool,
     /// The account of inputs, once it has been asked for.
     pub(super) account: OnceCell<Result<InputAccount, NoAccount>>,
+    /// The run with only the disorder of the inputs, once it has been asked for.
+    pub(super) only_disorder: OnceCell<RunLog>,
     /// What that account covers in this run, if the order of its inputs changes that.
     reordered_scope: OnceCell<Option<AccountScope>>,
     /// Whether the ledger leaves the outputs of operators that depend on time to that account.
@@ -91,6 +90,7 @@ impl<'a> Comparison<'a> {
             outages,
             out_of_time,
             account: OnceCell::new(),
+            only_disorder: OnceCell::new(),
             reordered_scope: OnceCell::new(),
             ignores_timed_outputs: false,
         }
@@ -125,38 +125,6 @@ impl<'a> Comparison<'a> {
             situation.class = situation.class.min(OperatorClass::Deterministic);
         }
         plan.claim(operator, &situation)
-    }
-
-    /// The recoveries as records have them, by the number of the fault. No verdict needs downtime,
-    /// recovery time and the time until the job runs again, so they are measured only here.
-    pub fn measured_recoveries(&self) -> BTreeMap<usize, Recovery> {
-        self.recoveries_and_latency_rise().0
-    }
-
-    /// The [measured recoveries](Self::measured_recoveries), and the lasting rise of the lag, ns.
-    pub fn recoveries_and_latency_rise(&self) -> (BTreeMap<usize, Recovery>, Option<Nanos>) {
-        let run = self.run;
-        let normal = &self.reference_facts.normal_lag;
-        let settled = disruptions(
-            run,
-            self.reference,
-            &self.ledger,
-            normal,
-            &self.recoveries,
-            &self.failovers,
-        );
-        let mut disruptions = settled.disruptions.into_iter();
-        let mut measured = BTreeMap::new();
-        for of_fault in &self.recoveries {
-            let fault = self.fault(of_fault.fault);
-            let recovery = Recovery {
-                disruption: disruptions.next(),
-                running_again: Some(running_again(run, fault, &self.failovers, &self.outages)),
-                ..of_fault.recovery
-            };
-            measured.insert(of_fault.fault, recovery);
-        }
-        (measured, settled.latency_rise)
     }
 
     /// The outage that includes this instant.

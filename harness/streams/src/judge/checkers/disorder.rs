@@ -43,6 +43,32 @@ pub fn check(
     Ok((findings, all_witnesses))
 }
 
+/// Whether the run has disorder, and ends with the outputs and the states that this alone gives.
+/// Events that come late all day spoil results until the stream ends, however long that is.
+pub fn explains_the_end(case: &Comparison) -> bool {
+    if case.run.plan.intake.mishaps.is_empty() || case.run.ended != Ended::Drained {
+        return false;
+    }
+    let Some(control) = control(case) else { return true };
+    let is_last = |output: &&Delivery| {
+        let last_test = case.reference_facts.last_tests.get(&output.semantic.kind);
+        last_test.is_none_or(|at| output.scheduled >= *at)
+    };
+    let last = |run| -> BTreeMap<SemanticId, &Payload> {
+        writes(run).filter(is_last).map(|write| (write.semantic, &write.payload)).collect()
+    };
+    control.ended == Ended::Drained
+        && state::leaders_that_differ(case.run, control).is_empty()
+        && last(case.run) == last(control)
+}
+
+/// The run with only the disorder; `None` if that is the run itself, or if it has no disorder.
+fn control<'a>(case: &'a Comparison) -> Option<&'a RunLog> {
+    let plan = case.run.plan.only_disorder.as_ref()?;
+    // `replay` prints the debug messages of the run itself, and not those of this one.
+    Some(case.only_disorder.get_or_init(|| with_default(NoSubscriber::new(), || run(plan, false))))
+}
+
 /// The checker of a property, a noun for its violation, and all of these.
 type Difference = (Checker, &'static str, Vec<Witness>);
 
@@ -51,7 +77,9 @@ fn forbidden_differences(
     case: &Comparison,
     without: Option<Excuse>,
 ) -> Result<Vec<Difference>, &'static str> {
-    let Some(plan) = &case.run.plan.only_disorder else { return Ok(Vec::new()) };
+    if case.run.plan.only_disorder.is_none() {
+        return Ok(Vec::new());
+    }
     let Claimed::Guarantee(claim) = claims::claim_behind_intake(case, without) else {
         return Ok(Vec::new());
     };
@@ -59,25 +87,21 @@ fn forbidden_differences(
     if case.run.ended != Ended::Drained {
         return Ok(Vec::new());
     }
-    // `replay` prints the debug messages of the run itself, and not those of this one.
-    let control = with_default(NoSubscriber::new(), || run(plan, false));
-    if control.ended != Ended::Drained {
-        return Err(NO_CONTROL);
-    }
+    let control = control(case).filter(|it| it.ended == Ended::Drained).ok_or(NO_CONTROL)?;
     let mut differences = Vec::new();
     if !claim.gap {
-        let lost = surplus(&control, case.run, Checker::Lost);
+        let lost = surplus(control, case.run, Checker::Lost);
         differences.push((Checker::Lost, "lost output", lost));
     }
     if claim.value == ValueClass::Same {
-        differences.push((Checker::WrongValue, "wrong output", wrong(case.run, &control)));
+        differences.push((Checker::WrongValue, "wrong output", wrong(case.run, control)));
         if !claim.duplicates {
-            let duplicated = surplus(case.run, &control, Checker::Duplicate);
+            let duplicated = surplus(case.run, control, Checker::Duplicate);
             differences.push((Checker::Duplicate, "duplicated output", duplicated));
         }
     }
     if claim.state_same {
-        let states = state::leaders_that_differ(case.run, &control);
+        let states = state::leaders_that_differ(case.run, control);
         differences.push((Checker::State, "final state", states));
     }
     Ok(differences)

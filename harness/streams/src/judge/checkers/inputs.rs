@@ -54,6 +54,12 @@ pub fn without_timed_outputs<'a>(case: &Comparison<'a>) -> Option<Comparison<'a>
     Some(rest)
 }
 
+/// The inputs that results lack, and those that they count twice; none without an account.
+pub fn miscounted(case: &Comparison) -> (u64, u64) {
+    let Some(Ok(InputAccount { miscounts, .. })) = account(case) else { return (0, 0) };
+    (Miscount::inputs_in(&miscounts.missing), Miscount::inputs_in(&miscounts.repeated))
+}
+
 /// The numbers of an account. `of_outputs` is what the ledger and the final states of `case` show.
 pub fn counts(
     case: &Comparison,
@@ -77,6 +83,11 @@ pub fn counts(
         unexplained: account.unexplained,
         is_partial: scope.is_partial() || account.has_uncompared || !account.corrupt.is_empty(),
         depends_on_time: case.ignores_timed_outputs,
+        lost_outputs: if case.ignores_timed_outputs {
+            case.ledger.lost().count() as u64
+        } else {
+            0
+        },
         guarantee: Some(Guarantee {
             gap: of_outputs.gap || !miscounts.missing.is_empty(),
             duplicates: of_outputs.duplicates

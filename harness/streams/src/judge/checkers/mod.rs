@@ -13,6 +13,7 @@ mod memory;
 mod pair;
 mod reference;
 mod state;
+mod times;
 mod unplanned;
 mod value;
 
@@ -20,6 +21,7 @@ pub use claims::{Excuse, losses};
 pub use comparison::Comparison;
 pub(super) use inputs::without_timed_outputs;
 pub use memory::shortest_stretch;
+pub use times::Times;
 
 use crate::judge::account::{AccountScope, ExpectedInputs, NoAccount};
 use crate::judge::failed_checkpoints;
@@ -42,7 +44,7 @@ use aftermath_record::record::{
 };
 use aftermath_record::words;
 use aftermath_systems::protocol::Nanos;
-use std::cell::OnceCell;
+use std::cell::{OnceCell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Facts about a run without faults. They are the same for all runs that are compared with it.
@@ -76,6 +78,7 @@ pub struct ReferenceFacts {
     account_scope: Option<AccountScope>,
     /// The inputs of its aggregates, once a run has needed them.
     expected_inputs: OnceCell<Result<ExpectedInputs, NoAccount>>,
+    background: RefCell<Option<times::KnownBackground>>,
 }
 
 impl ReferenceFacts {
@@ -94,6 +97,7 @@ impl ReferenceFacts {
             silent_sink,
             account_scope: AccountScope::of(&reference.plan.systems, &BTreeSet::new()),
             expected_inputs: OnceCell::new(),
+            background: RefCell::default(),
             lag_normal_ns: lag + LAG_MARGIN,
             normal_lag: normal_lag(reference),
             overloaded: is_overloaded(reference),
@@ -198,7 +202,8 @@ pub fn judge_without(whole: &Comparison, excuse: Option<Excuse>) -> RunVerdict {
     let claimed = claims::claimed(case, &excuses);
     // The end of the stream empties some windows, so the right state alone shows nothing.
     let ends_wrong = values == value::Values::Untested
-        && (!observed.state_same || value::are_wrong_to_the_end(case));
+        && (!observed.state_same || value::are_wrong_to_the_end(case))
+        && !disorder::explains_the_end(whole);
     // Only the whole ledger shows whether outputs came again after a loss.
     let lacks_inputs = counts.inputs.is_some_and(|inputs| inputs.missing > 0);
     let mut evidence =

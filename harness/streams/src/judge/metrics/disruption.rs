@@ -8,7 +8,7 @@ use super::arbitrary::{ByTime, ShiftedRoutes, is_repeatable, merge};
 use super::planned_stop::stop_span;
 use super::recovery::FaultRecovery;
 use super::routes::{RouteNumbers, instances_on};
-use super::settling::{Slack, settling};
+use super::settling::{Noise, Slack, settling};
 use crate::judge::failovers::Failover;
 use crate::plan::RunPlan;
 use crate::plan::intake::Mishap;
@@ -29,7 +29,7 @@ pub fn disruptions(
     run: &RunLog,
     reference: &RunLog,
     ledger: &Ledger,
-    normal: &NormalLag,
+    (normal, noise): (&NormalLag, &Noise),
     recoveries: &[FaultRecovery],
     failovers: &[Failover],
 ) -> Settled {
@@ -63,8 +63,9 @@ pub fn disruptions(
 
     let slack = Slack::of(&run.plan);
     let expected = ledger.fates_by_arrival().map(|(reference, ..)| reference);
-    let deadlines = Deadlines::new(&reference.plan, normal, slack, expected);
-    let settling = &settling(run, holdups, slack, deadlines.margin);
+    let mut deadlines = Deadlines::new(&reference.plan, normal, slack, expected);
+    deadlines.margin += noise.steady;
+    let settling = &settling(run, holdups, slack, deadlines.margin, noise);
     let replacements = &replacements(run, failovers);
     let shifted = ShiftedRoutes::of(run, reference, ledger);
     let mut settled = by_id(run, ledger, &shifted, &deadlines, &spans, replacements, settling);

@@ -34,6 +34,6 @@ pub mod recovery;
 pub mod rescaling;
 mod routes;
 pub mod running_again;
-mod settling;
+pub(super) mod settling;
 pub mod source_lag;
 pub mod stream_length;

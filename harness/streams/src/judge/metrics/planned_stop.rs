@@ -12,7 +12,7 @@
 
 use super::arbitrary::{is_repeatable, merge, processed_inputs, without_downtime};
 use super::routes::{RouteNumbers, instances_on};
-use super::settling::{Slack, has_drained, settling};
+use super::settling::{Noise, Slack, has_drained, settling};
 use crate::world::run::RunLog;
 use aftermath_judge::disruption::Account;
 use aftermath_judge::lag::{COMMIT_TOLERANCE, lag, lag_with_longest_commit};
@@ -151,7 +151,11 @@ fn measure(
     };
     let usual_lag = usual.typical + usual.commit_every.unwrap_or(0);
     let extra_lag = |nth: usize| concerned[nth].lag.saturating_sub(usual_lag);
-    settling(run, vec![span], slack, usual.margin).measure(&account, &[span], &extra_lag)
+    settling(run, vec![span], slack, usual.margin, &Noise::default()).measure(
+        &account,
+        &[span],
+        &extra_lag,
+    )
 }
 
 /// The time from the savepoint until the job resumed. Savepoints that failed earlier do not count.

@@ -20,22 +20,45 @@ pub(super) fn settling(
     holdups: Vec<FaultSpan>,
     slack: Slack,
     margin: Nanos,
+    noise: &Noise,
 ) -> Settling {
     let last_holdup = holdups.iter().map(|span| span.replaced.unwrap_or(span.from)).max();
     Settling {
         tail_from: start_of_tail(&run.plan),
-        calm_from: last_change(run).max(last_holdup.unwrap_or(0)),
+        calm_from: last_change(run, &noise.nuisances).max(last_holdup.unwrap_or(0)),
         has_drained: has_drained(run),
         holdups,
         ripple: slack.ripple,
         buffers: slack.buffers,
         margin,
+        noise: noise.passing,
+        changes: if noise.passing > 0 { changes_of_leaders(run) } else { Vec::new() },
     }
+}
+
+/// By how much lasting nuisances can make a run slower than its control run, without any backlog.
+#[derive(Default)]
+pub struct Noise {
+    /// The numbers of those nuisances in the schedule.
+    pub nuisances: Vec<usize>,
+    /// The delay that every output can have, ns.
+    pub steady: Nanos,
+    /// The delay that some outputs can have by chance, ns.
+    pub passing: Nanos,
+}
+
+/// When a process started or took over, ns.
+fn changes_of_leaders(run: &RunLog) -> Vec<Nanos> {
+    let of_nodes = run.nodes.iter().flat_map(|node| {
+        let take_overs = node.log.marks.iter().filter(|mark| mark.name == "took-over");
+        take_overs.map(|mark| mark.at).chain(node.log.activations.iter().copied())
+    });
+    of_nodes.collect()
 }
 
 /// The delays that an output can have by chance. Both are lengths, ns.
 #[derive(Clone, Copy)]
-pub(super) struct Slack {
+pub struct Slack {
     /// The longest wait in the buffers of all operators.
     pub buffers: Nanos,
     /// That, with jitter and a short queue at the slowest operator.
@@ -63,9 +86,9 @@ pub(super) fn has_drained(run: &RunLog) -> Vec<bool> {
 
 /// The last instant at which a fault begins, or stops slowing the job, ns. The lag under a fault
 /// that has an end does not last, even if the stream ends first.
-fn last_change(run: &RunLog) -> Nanos {
+fn last_change(run: &RunLog, ignored: &[usize]) -> Nanos {
     let mut last = 0;
-    for (_, hit) in run.hits() {
+    for (_, hit) in run.hits().into_iter().filter(|(_, hit)| !ignored.contains(&hit.fault)) {
         let planned = &run.plan.faults[hit.fault];
         let slows_nothing = planned.kind.kills()
             || matches!(

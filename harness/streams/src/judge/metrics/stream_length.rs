@@ -61,7 +61,7 @@ fn last_incident(run: &RunLog, measured: &Measurements) -> Option<Incident> {
         disruption: stop.disruption,
     });
     for (fault, (_, hit)) in measured.faults.iter().zip(run.hits()) {
-        let Some(recovery) = fault.recovery else { continue };
+        let Some(recovery) = fault.recovery.filter(|it| !it.is_of_nuisance) else { continue };
         let planned = &run.plan.faults[hit.fault];
         let healed = if planned.kind.kills() { 0 } else { hit.at.saturating_add(planned.for_ns?) };
         let is_later = last.as_ref().is_none_or(|last| last.start <= hit.at);

@@ -69,8 +69,6 @@ fn fates<'a>(scene: &'a Scene, lanes: &[NodeId]) -> Vec<(usize, SentItem<'a>)> {
     let mut seen = BTreeSet::new();
     for (lane, passage) in passages {
         let Content::Item { id, semantic, scheduled } = passage.content else { continue };
-        let normal = scene.case.reference_facts.normal_lag.at(scheduled);
-        let is_late = passage.at.saturating_sub(scheduled) > normal;
         let fate = if passage.lost {
             Fate::Lost
         } else if wrong.contains(&(semantic, passage.at)) {
@@ -79,7 +77,7 @@ fn fates<'a>(scene: &'a Scene, lanes: &[NodeId]) -> Vec<(usize, SentItem<'a>)> {
             Fate::Normal
         } else if !seen.insert((systems.node(lanes[lane]).instance, id)) {
             Fate::Again
-        } else if is_late {
+        } else if scene.is_late(scheduled, passage.at) {
             Fate::Late
         } else {
             Fate::Normal
@@ -132,7 +130,6 @@ fn committed_fates<'a>(
     wrong: &BTreeSet<(SemanticId, u64)>,
 ) -> Option<Vec<SentItem<'a>>> {
     let mut committed = scene.committed(sink)?;
-    let normal = &scene.case.reference_facts.normal_lag;
     let mut fates = Vec::new();
     for passage in scene.arrived(sink).iter().rev() {
         let Some(output) = scene.output(sink, passage) else { continue };
@@ -142,9 +139,7 @@ fn committed_fates<'a>(
             None if passage.lost => Fate::Lost,
             Some(copy) if wrong.contains(&(output, copy.at)) => Fate::Wrong,
             Some(_) if !copies.is_empty() => Fate::Again,
-            Some(copy) if copy.at.saturating_sub(copy.scheduled) > normal.at(copy.scheduled) => {
-                Fate::Late
-            }
+            Some(copy) if scene.is_late(copy.scheduled, copy.at) => Fate::Late,
             _ => Fate::Normal,
         };
         fates.push(SentItem { fate, passage, committed: copy.map(|copy| copy.at) });

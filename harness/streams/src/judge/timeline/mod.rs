@@ -46,6 +46,17 @@ impl Scene<'_> {
         (self.from..=self.to).contains(&at)
     }
 
+    /// Whether a message for an input of this time is late. Before any failure none is, although an
+    /// input of a join may wait longer than any output does.
+    fn is_late(&self, scheduled: Nanos, at: Nanos) -> bool {
+        let faults = &self.case.faults;
+        let is_failure =
+            |it: &&FaultFacts| !self.run().plan.faults[it.hit.fault].is_lasting_nuisance();
+        let first = faults.iter().find(is_failure).unwrap_or(self.fault).hit.at;
+        let normal = self.case.reference_facts.normal_lag.at(scheduled);
+        at > first.min(self.fault.hit.at) && at.saturating_sub(scheduled) > normal
+    }
+
     /// The messages that reached a machine.
     fn arrived(&self, node: NodeId) -> &[Passage] {
         let passages = &self.run().nodes[node.index()].log.passages;
@@ -88,7 +99,9 @@ pub fn timeline(case: &Comparison, stretch: Option<&Range<Nanos>>) -> Timeline {
     let case = predictable.as_ref().unwrap_or(case);
     // The last fault that had an effect, as in tables.
     let last = case.faults.iter().rev();
-    let fault = last.clone().find(|fault| fault.counts()).or(last.clone().next());
+    let mut counting = last.clone().filter(|fault| fault.counts());
+    let is_failure = |it: &&FaultFacts| !case.run.plan.faults[it.hit.fault].is_lasting_nuisance();
+    let fault = counting.clone().find(is_failure).or(counting.next()).or(last.clone().next());
     let zero = fault.map_or(0, |fault| fault.hit.at);
     let wrong: Vec<Nanos> = case.ledger.wrong().map(|output| output.at).collect();
     let wrong = wrong.iter().min().zip(wrong.iter().max());
@@ -127,7 +140,7 @@ pub fn timeline(case: &Comparison, stretch: Option<&Range<Nanos>>) -> Timeline {
 /// From somewhat before the fault until outputs are normal again.
 fn around(case: &Comparison, fault: &FaultFacts) -> (Nanos, Nanos) {
     let settings = &case.run.plan.systems.settings;
-    let recovery = case.measured_recoveries().remove(&fault.hit.fault);
+    let recovery = case.times().recoveries.remove(&fault.hit.fault);
     let measured = recovery.and_then(|recovery| recovery.recovery_time().ns());
     let silent = recovery.and_then(|recovery| recovery.downtime().at_least_ns()).unwrap_or(0);
     let least = 4 * case.run.plan.tick_ns.max(silent / 4);
@@ -144,7 +157,7 @@ fn around(case: &Comparison, fault: &FaultFacts) -> (Nanos, Nanos) {
 /// The measured parts of the recovery. They end with the last late output, or with the failover if
 /// no output was late: the wait for the next output is no part of it.
 fn phases(scene: &Scene) -> Vec<Phase> {
-    let recoveries = scene.case.measured_recoveries();
+    let recoveries = scene.case.times().recoveries;
     let Some(recovery) = recoveries.get(&scene.fault.hit.fault) else { return Vec::new() };
     let failover = [recovery.down, recovery.detect, recovery.redirect, recovery.restore];
     let failover: Nanos = failover.iter().filter_map(|time| time.ns()).sum();
@@ -158,6 +171,14 @@ fn phases(scene: &Scene) -> Vec<Phase> {
         Time::None => (Time::None, Time::None),
     };
     let first_new = scene.fault.hit.at + recovery.r2.ns().unwrap_or(0);
+    // A job that has forgotten its state loses outputs while no backlog delays the others.
+    let has_forgotten = scene.case.ledger.lost().any(|output| output.at > first_new);
+    let (catch_up, refill) = match (catch_up, recovery.catch_up) {
+        (Time::Ns(all), Time::Ns(backlog)) if has_forgotten && backlog < all => {
+            (Time::Ns(backlog), Time::Ns(all - backlog))
+        }
+        _ => (catch_up, Time::None),
+    };
     let mut until = 0;
     let parts = [
         ("down", recovery.down),
@@ -166,6 +187,7 @@ fn phases(scene: &Scene) -> Vec<Phase> {
         ("restoring", recovery.restore),
         (if scene.replays(first_new) { "recomputing" } else { "resuming" }, replay),
         ("catching up", catch_up),
+        ("refilling", refill),
     ];
     let parts = parts.into_iter().filter_map(|(name, time)| Some((name, time.ns()? / 1_000)));
     let phase = |(name, micros): (&str, Nanos)| {

@@ -12,6 +12,7 @@
 //! ```
 
 mod numbers;
+mod review;
 mod sinks;
 #[cfg(test)]
 mod tests;
@@ -20,6 +21,7 @@ use super::text::{LINES_MAX, left_out, paragraph, write_as_matrix};
 use crate::caveats::{self, names};
 use crate::grid::{BOLD, Cell, DIM, clean, paint};
 use crate::guarantees::{GuaranteeCosts, TITLE};
+use crate::review::Review;
 use crate::screen::Screen;
 use crate::systems::scenario_title;
 use crate::worst::{self, WorstRun};
@@ -39,11 +41,14 @@ struct Group<'a, T> {
 
 /// `rows` are those of one scenario.
 pub(super) fn render(report: &Report, rows: &[Row], screen: Screen) -> String {
+    if let Some(review) = Review::of(rows) {
+        return reviewed(report, rows, &review, screen);
+    }
     let colour = screen.colour;
     let plain = sinks::plain_rows(report, &without_compared_transactions(rows));
     let shown = plain.as_deref().unwrap_or(rows);
     let overview = Overview::in_one_column(shown, LINES_MAX);
-    let mut text = format!("{}\n\n", heading(rows, colour));
+    let mut text = format!("{}\n\n", heading(rows, true, colour));
     if let Some(costs) = GuaranteeCosts::of(rows) {
         text += &guarantee_costs(&costs, screen);
         let title =
@@ -57,12 +62,28 @@ pub(super) fn render(report: &Report, rows: &[Row], screen: Screen) -> String {
     for sentence in guarantees(shown, rows, plain.is_some()) {
         text += &paragraph(&sentence, 2, BOLD, colour);
     }
-    if let Some(verdicts) = headline::drawn_verdicts(rows) {
-        text += &paragraph(&verdicts, 2, "", colour);
+    text + &closing_remarks(rows, shown, colour)
+}
+
+/// The results of a scenario that has a review, which takes the place of the sentences on guarantees.
+fn reviewed(report: &Report, rows: &[Row], review: &Review, screen: Screen) -> String {
+    let colour = screen.colour;
+    let mut text = format!("{}\n\n", heading(rows, !review.has_every_row(), colour));
+    if !review.has_every_row() {
+        let overview = Overview::in_one_column(rows, LINES_MAX);
+        text += &(numbers::table(report, &overview, rows, screen) + &left_out(&overview) + "\n");
     }
-    text += &caveats::as_text(&remarks::decisive(rows));
-    text += &notes(rows, colour);
-    text + &worst_run(shown, colour)
+    text += &review::render(report, review, screen);
+    text + &verdicts(report, rows, colour) + &closing_remarks(rows, rows, colour)
+}
+
+/// What can change the choice among the rows, and the worst run of those that are `shown`.
+fn closing_remarks(rows: &[Row], shown: &[Row], colour: bool) -> String {
+    let drawn = headline::drawn_verdicts(rows).map(|verdicts| paragraph(&verdicts, 2, "", colour));
+    drawn.unwrap_or_default()
+        + &caveats::as_text(&remarks::decisive(rows))
+        + &notes(rows, colour)
+        + &worst_run(shown, colour)
 }
 
 /// The rows without the transactional one that the comparison of guarantees shows. It has no twin,
@@ -84,7 +105,7 @@ fn guarantee_costs(costs: &GuaranteeCosts, screen: Screen) -> String {
 
 /// "flights: 200 runs with a lost machine, 21,989 outputs each; numbers are means". The number of
 /// outputs is there to put lost, duplicated and wrong ones into proportion.
-fn heading(rows: &[Row], colour: bool) -> String {
+fn heading(rows: &[Row], has_means: bool, colour: bool) -> String {
     let name = paint(&clean(&scenario_title(rows)), BOLD, colour);
     let runs: u64 = rows.iter().map(|row| row.runs).sum();
     let mut text = format!("{name}: {}", plural(runs, "run"));
@@ -99,6 +120,9 @@ fn heading(rows: &[Row], colour: bool) -> String {
     if is_harmed && expected > 0 && rows.iter().all(is_common) {
         let each = if runs > 1 { " each" } else { "" };
         text += &format!(", {}{each}", words::outputs(expected as f64));
+    }
+    if !has_means {
+        return text;
     }
     if worst::is_partial(rows) {
         text += "; means over the instants that were tried, which may not include the worst";
@@ -185,7 +209,8 @@ fn notes(rows: &[Row], colour: bool) -> String {
 
 /// The command for the longest downtime, if the table shows worst cases.
 fn worst_run(rows: &[Row], colour: bool) -> String {
-    let runs = rows.iter().filter_map(WorstRun::of);
+    let is_wanted = rows.iter().any(|row| WorstRun::of(row).is_some());
+    let runs = rows.iter().filter_map(WorstRun::longest).filter(|_| is_wanted);
     let Some(run) = runs.max_by(|a, b| a.downtime.worst.total_cmp(&b.downtime.worst)) else {
         return String::new();
     };

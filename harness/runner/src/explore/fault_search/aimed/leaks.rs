@@ -240,6 +240,7 @@ impl Planner<'_> {
             for_ns: Some((needed + handling + MILLISECOND).min(longest)),
             draws: None,
             is_optional: false,
+            per_month: None,
         }
     }
 
@@ -262,6 +263,7 @@ impl Planner<'_> {
             for_ns: Some(rhythm.for_ns),
             draws: None,
             is_optional: false,
+            per_month: None,
         })
     }
 }

@@ -47,8 +47,15 @@ impl Base {
         let settings = (candidate.kind.default)();
         let place = host(&candidate.host);
         let at = FaultAt::Instant(Time(candidate.at));
-        let endless =
-            FaultConfig { settings, place, at, for_ns: None, draws: None, is_optional: false };
+        let endless = FaultConfig {
+            settings,
+            place,
+            at,
+            for_ns: None,
+            draws: None,
+            is_optional: false,
+            per_month: None,
+        };
         candidate.at <= self.latest && with(&self.faults, endless, swarm).is_some()
     }
 
@@ -89,7 +96,15 @@ impl Base {
         let for_ns = Some(pick(draw, lengths_ms) * MILLISECOND);
         let settings = settings.with_disk_options();
         let at = FaultAt::Instant(Time(at));
-        FaultConfig { settings, place, at, for_ns, draws: None, is_optional: false }
+        FaultConfig {
+            settings,
+            place,
+            at,
+            for_ns,
+            draws: None,
+            is_optional: false,
+            per_month: None,
+        }
     }
 
     /// A second fault at the same place. A reset ends a partition, so that its backlog must be sent

@@ -333,7 +333,15 @@ impl<'a> Aim<'a> {
             Some(self.lasts(settings.effect()))
         };
         let for_ns = for_ns.map(|ns| self.rounded(ns));
-        FaultConfig { settings, place, at: start.at, for_ns, draws: None, is_optional: false }
+        FaultConfig {
+            settings,
+            place,
+            at: start.at,
+            for_ns,
+            draws: None,
+            is_optional: false,
+            per_month: None,
+        }
     }
 
     /// A length that the worlds can tell from none, and that is short to write.

@@ -258,13 +258,29 @@ impl<'a> Tempo<'a> {
             Effect::Cluster(ClusterEffect::LoseReply) => None,
             _ => Some(self.length_ns(draw)),
         };
-        Some(FaultConfig { settings, place, at, for_ns, draws: None, is_optional: true })
+        Some(FaultConfig {
+            settings,
+            place,
+            at,
+            for_ns,
+            draws: None,
+            is_optional: true,
+            per_month: None,
+        })
     }
 
     fn action(&self, action: &Action, at: FaultAt, draw: &mut Draw) -> Option<FaultConfig> {
         let settings = FaultSettings::of_action(&action.name);
         let place = host(&self.node_of_action(&action.node, draw)?);
-        Some(FaultConfig { settings, place, at, for_ns: None, draws: None, is_optional: true })
+        Some(FaultConfig {
+            settings,
+            place,
+            at,
+            for_ns: None,
+            draws: None,
+            is_optional: true,
+            per_month: None,
+        })
     }
 
     /// One node for the `node` of an action; `None` if the swarm may hit none of them.

@@ -1,0 +1,147 @@
+//! `pick` recommends no design that the failure of another machine breaks.
+
+use super::{BILLING, Dice, MS, records};
+use crate::support::effort::seed_range;
+use crate::support::{Ran, Scratch, aftermath};
+use aftermath_record::record::Status;
+use serde_json::Value;
+
+fn pick(text: &str, args: &[&str]) -> Ran {
+    let scratch = Scratch::new("pick-design");
+    let path = scratch.write("job.toml", text);
+    aftermath(&[&["pick", &path, "--out", &scratch.at("out")], args].concat())
+}
+
+fn billing(rest: &str) -> String {
+    format!(
+        "strategies = ['passive-standby']
+        fault = [{{ machine-loss = {{ node = 'pair' }}, at = '2.2s' }}]{BILLING}{rest}"
+    )
+}
+
+#[test]
+fn a_plain_sink_is_not_confirmed_because_only_the_join_was_failed() {
+    let printed = pick(&billing(""), &[]).exits(1).unwrapped();
+    let reason =
+        "at each protected machine: at least once, but exactly once is required (at total)";
+    assert!(printed.contains(reason), "{printed}");
+}
+
+#[test]
+fn cases_that_differ_only_in_their_faults_are_one_candidate() {
+    let cases = "[[case]]\nname = 'join'\n\
+                 [[case]]\nname = 'writer'\nset.'fault.0.machine-loss.node' = 'total'";
+    let printed = pick(&billing(cases), &[]).exits(1).unwrapped();
+    assert!(printed.contains("nearest miss: passive-standby, case \"join + writer\""), "{printed}");
+}
+
+#[test]
+#[ignore = "gate"]
+fn a_pick_names_the_machines_that_it_has_not_tried() {
+    let printed = pick(&billing("pipeline.protect = ['pair']"), &[]).exits(0).unwrapped();
+    assert!(printed.contains("tried with a lost machine at pair"), "{printed}");
+    assert!(printed.contains("not protected, and not tried: total"), "{printed}");
+}
+
+/// Lets `pick` choose a design for a random job, from a fault at one machine or at any. Then fails each
+/// machine of that design with a written fault. Returns whether there was a pick.
+fn pick_survives_every_machine(seed: u64) -> bool {
+    let mut dice = Dice::new(seed);
+    let kinds = ["kind = 'map'", "kind = 'sum'", "kind = 'tumbling-window', window = '50ms'"];
+    let mut job = String::from("pipeline.operators.op0 = { kind = 'source' }\n");
+    let operators = dice.one_of(&[2, 3]);
+    let mut machines = vec!["coordinator".to_string()];
+    for number in 1..=operators {
+        // Only a map can follow a window.
+        let kind = dice.one_of(&kinds[..if number == operators { 3 } else { 2 }]);
+        let instances = if number == operators { dice.one_of(&[1, 2]) } else { 1 };
+        job += &format!(
+            "pipeline.operators.op{number} = {{ from = 'op{}', partition = 'key', {kind} }}
+            pipeline.parallelism.op{number} = {instances}
+            pipeline.capacity_per_s.op{number} = {}\n",
+            number - 1,
+            dice.one_of(&[500, 800, 2_000]),
+        );
+        for instance in 0..instances {
+            machines.extend([0, 1].map(|replica| format!("op{number}/{instance}/{replica}")));
+        }
+    }
+    job += &format!(
+        "pipeline.operators.out = {{ kind = 'sink', from = 'op{operators}' }}
+        input = {{ generated = {{ tuples = 600, keys = {} }}, rate_per_s = 250 }}
+        timing = {{ heartbeat = '20ms', interval = '{}' }}\n",
+        dice.one_of(&[10, 60]),
+        dice.one_of(&["100ms", "200ms"]),
+    );
+    let kind = dice.one_of(&["machine-loss", "process-crash", "pause"]);
+    let fault = |node: &str, at: u64| {
+        format!("fault = [{{ {kind} = {{ node = '{node}' }}, at = '{at}ms', for = '150ms' }}]\n")
+    };
+    let sinks = [
+        (
+            "plain",
+            "'active-standby', 'passive-standby', 'checkpoint-rollback'",
+            "append",
+            "every-write",
+        ),
+        ("keyed", "'active-standby', 'passive-standby'", "append", "idempotent"),
+        ("committing", "'checkpoint-rollback'", "transactional", "every-write"),
+    ];
+    let cases = sinks.map(|(name, strategies, kind, reads)| {
+        format!(
+            "[[case]]\nname = '{name}'\nstrategies = [{strategies}]\n\
+             set.sink = {{ kind = '{kind}', reads = '{reads}' }}\n"
+        )
+    });
+    let guarantee = dice.one_of(&["exactly-once", "exactly-once", "at-least-once"]);
+    let limit_ms = dice.one_of(&[300, 500, 900]);
+    let text = format!(
+        "seeds = '{seed}..{}'\n{job}{}{}",
+        seed + 1,
+        fault(dice.one_of(&["op1", "op1", "any"]), 600),
+        cases.concat()
+    );
+    let limit = format!("recovery < {limit_ms}ms");
+    let ran = pick(&text, &["--guarantee", guarantee, "--require", &limit, "--format", "json"]);
+    let result: Value = serde_json::from_str(&ran.stdout).expect(&ran.stderr);
+    let Some(strategy) = result["pick"]["strategy"].as_str() else { return false };
+    let (.., sink, reads) = sinks.iter().find(|it| result["pick"]["case"] == it.0).expect("a case");
+    for machine in &machines[usize::from(strategy != "checkpoint-rollback")..] {
+        let written = format!(
+            "seeds = '{}..{}'\nstrategies = ['{strategy}']\n\
+             sink = {{ kind = '{sink}', reads = '{reads}' }}\n{job}{}",
+            seed + 1,
+            seed + 2,
+            fault(machine, 500 + dice.0.below(300)),
+        );
+        let record = records(&written).remove(0);
+        let shown = record.shown_guarantee();
+        let recovery = record.recovery_time();
+        let is_kept = record.status != Status::Broken
+            && !shown.gap
+            && (!shown.duplicates || guarantee == "at-least-once")
+            && recovery.ns() == recovery.at_least_ns()
+            && recovery.ns().unwrap_or(0) < limit_ms * MS;
+        assert!(is_kept, "{guarantee}, {limit}: {shown:?} {recovery:?}\n{written}\n{result:#}");
+    }
+    true
+}
+
+#[test]
+#[ignore = "gate"]
+fn the_picks_for_some_jobs_survive_every_machine() {
+    assert!((0..4).filter(|seed| pick_survives_every_machine(*seed)).count() > 0);
+}
+
+mod wide {
+    use super::*;
+
+    #[test]
+    #[ignore = "gate"]
+    fn the_picks_for_a_hundred_jobs_survive_every_machine() {
+        let seeds = seed_range(100);
+        let picks = seeds.clone().filter(|seed| pick_survives_every_machine(*seed)).count();
+        println!("{picks} of {} jobs had a pick", seeds.clone().count());
+        assert!(2 * picks > seeds.count(), "{picks}");
+    }
+}
