@@ -328,10 +328,10 @@ fn pick_refuses_jobs_that_are_drawn_for_each_strategy() {
 }
 
 #[test]
-fn pick_refuses_cases_with_different_faults() {
+fn pick_refuses_designs_with_different_faults() {
     let cases = "[[case]]\nname = 'hiccup'\n\
                  fault = [{ pause = { node = 'count' }, at = '100ms', for = '2ms' }]\n\
-                 [[case]]\nname = 'loss'\n\
+                 [[case]]\nname = 'loss'\nset.'timing.interval' = '20ms'\n\
                  fault = [{ machine-loss = { node = 'count' }, at = '100ms' }]\n";
     let scratch = Scratch::new("mixed");
     let ran = pick(&scratch, &small(cases), &["--strategy", "amnesia"]).exits(2);

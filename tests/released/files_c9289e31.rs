@@ -31,12 +31,19 @@ fn report_keeps_every_run_case_story_and_total() {
 
 #[test]
 #[ignore = "gate"]
-fn the_baseline_with_missing_and_repeated_inputs_passes() {
+fn the_baseline_with_missing_and_repeated_inputs_is_compared() {
     const FILE: &str = "redelivery-baseline.toml";
     let release = release();
     let check =
         format!("check init/redelivery/redelivery.toml --seeds 0..1 --baseline {FILE} --details");
-    release.run(&check).exits(0);
+    // Reordered inputs no longer prolong the recovery from the crash. Nothing else has changed.
+    let corrected = ["output.normal_again", "output.caught_up", "output.affected"];
+    let output = release.run(&check).exits(1).stdout;
+    let changes = Vec::from_iter(output.lines().filter(|line| line.contains(" → ")));
+    let is_corrected = |line: &&str| corrected.iter().any(|name| line.trim().starts_with(name));
+    assert!(changes.len() == 9 && changes.iter().all(is_corrected), "{output}");
+    let in_order = "--case amnesia --case replay --case transactions --case deduplication";
+    release.run(&format!("{check} {in_order}")).exits(0);
 
     // The check would also have passed if it had not compared these counts.
     release.replace(FILE, "inputs.missing = 2325", "inputs.missing = 1");

@@ -31,6 +31,8 @@ fn said(config: &RunConfig) -> String {
     let mut config = config.clone();
     (config.strategy_options, config.plant) = Default::default();
     config.given_options.clear();
+    // The number of coordinators is an option of their strategy.
+    config.coordinators.replicas = 0;
     config.system = None;
     for mixed in config.mixture.values_mut() {
         mixed.options = Default::default();

@@ -428,10 +428,13 @@ impl FaultConfig {
         matches!(self.at, FaultAt::Strata { .. } | FaultAt::Stepped { .. })
     }
 
-    /// Whether it stops nothing and lasts, as packet loss all day does.
+    /// Whether it stops nothing and lasts, as packet loss all day does. A fault with a rate is a
+    /// failure instead.
     pub fn is_lasting_nuisance(&self) -> bool {
         let has_own_time = matches!(self.at, FaultAt::Instant(_) | FaultAt::Between { .. });
-        has_own_time && self.settings.effect().is_lasting_nuisance(self.for_ns)
+        has_own_time
+            && self.per_month.is_none()
+            && self.settings.effect().is_lasting_nuisance(self.for_ns)
     }
 
     /// Gives each fault of chance without `draws` its number, by its place in `faults`, which are

@@ -114,6 +114,9 @@ impl Schema {
                         (least, Value::Null) => format!("an integer, at least {least}"),
                         (least, most) => format!("an integer, {least} to {most}"),
                     },
+                    ("number", ..) => {
+                        format!("a number, {} to {}", form["minimum"], form["maximum"])
+                    }
                     ("boolean", ..) => "true or false".to_string(),
                     ("array", ..) => format!("a list, each {}", self.takes(&form["items"])),
                     ("object", ..) if form["additionalProperties"].is_object() => {

@@ -27,8 +27,9 @@ pub(crate) fn of(rows: &[Row]) -> String {
         }
         _ => return "with faults".to_owned(),
     };
-    let struck = || rows.iter().filter(|row| !row.faults.is_empty());
-    if struck().all(|row| row.tried.is_at_any_machine) {
+    if tried.is_at_any_machine && tried.is_at_named_place {
+        text += " (some at any machine)";
+    } else if tried.is_at_any_machine {
         text += " anywhere in the job";
     } else if tried.places.len() > NAMED_MAX {
         text += &format!(" at {} places", tried.places.len());

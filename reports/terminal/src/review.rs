@@ -25,6 +25,8 @@ const MONTHLY_HARMS: [[Quantity; 2]; 2] = [
 
 pub struct Review<'a> {
     pub lines: Vec<ReviewLine<'a>>,
+    /// The costs of a month, with one line for each row whose failures have rates.
+    pub months: Vec<ReviewLine<'a>>,
     /// What was tried, and how to read the numbers.
     pub notes: Vec<String>,
 }
@@ -33,12 +35,10 @@ pub struct ReviewLine<'a> {
     pub design: Design<'a>,
     /// The name of its cases; `None` if all designs have the same.
     pub case: Option<String>,
-    /// The guarantee, the harm, the recovery time, the overhead and the latency.
+    /// Its guarantee and its numbers.
     pub fields: Vec<Field>,
     /// The failures behind those numbers: "repeats: revenue; slowest: match".
     pub causes: String,
-    /// The costs of a month; empty unless the failures of some design have rates.
-    pub month: Vec<Field>,
 }
 
 /// The review for the page and for Markdown.
@@ -71,10 +71,17 @@ impl<'a> Review<'a> {
                 Field::number("mean\nlatency", mean(&design, Quantity::LagMean)),
             ],
             causes: causes(&design, is_one_kind),
-            month: if rows.iter().any(Row::has_month) { month(&design, rows) } else { Vec::new() },
             design,
         };
-        Some(Review { lines: designs.into_iter().map(line).collect(), notes: notes(rows) })
+        let rated = rows.iter().filter(|row| row.has_rates()).map(|row| Design { rows: vec![row] });
+        let month = |design: Design<'a>| ReviewLine {
+            case: rows.iter().any(|row| row.case != rows[0].case).then(|| design.case()),
+            fields: month(&design, rows),
+            causes: String::new(),
+            design,
+        };
+        let lines = designs.into_iter().map(line).collect();
+        Some(Review { lines, months: rated.map(month).collect(), notes: notes(rows) })
     }
 
     /// Whether each line is one row, so that a table of the rows would add nothing.
@@ -94,8 +101,7 @@ impl<'a> Review<'a> {
             let causes = Field::text("worst failure", line.causes.clone());
             named(line, [line.fields.clone(), vec![causes]].concat())
         });
-        let months = self.lines.iter().filter(|line| !line.month.is_empty());
-        let month = months.map(|line| named(line, line.month.clone())).collect();
+        let month = self.months.iter().map(|line| named(line, line.fields.clone())).collect();
         ReviewTables { worst: worst.collect(), month, notes: self.notes }
     }
 }
@@ -207,6 +213,11 @@ fn notes(rows: &[Row]) -> Vec<String> {
             "One machine failed at a time: {}. Sources and sinks did not.",
             list(places)
         ));
+    }
+    if rows.iter().any(|row| row.has_rates() && !row.has_month()) {
+        let why =
+            "A month is unknown if a run is inconclusive, or a lasting fault builds a backlog.";
+        notes.push(why.to_owned());
     }
     if rows.iter().any(Row::miscounts_inputs) {
         notes.push("Lost and repeated count outputs, or the inputs of results if more.".to_owned());

@@ -41,7 +41,9 @@ pub fn downtime_name(rows: &[Row]) -> String {
 
 /// What the means and ranges of these rows are; `None` if each row has one run.
 pub fn legend(rows: &[Row]) -> Option<String> {
-    if rows.iter().any(|row| row.stepping.is_some()) {
+    if rows.iter().any(Row::has_several_failures) {
+        Some("Numbers are means over all failures. Ranges go from the mildest to the worst.".into())
+    } else if rows.iter().any(|row| row.stepping.is_some()) {
         Some(format!(
             "Numbers are means over {}, weighted by time. Ranges go from the best instant of the \
              fault to the {}.",

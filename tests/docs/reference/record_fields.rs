@@ -10,7 +10,7 @@ use std::collections::BTreeMap;
 const FOLDER: &str = "reports/record/src/format";
 
 /// The modules that define the parts of a record.
-const MODULES: [&str; 16] = [
+const MODULES: [&str; 17] = [
     "application",
     "checker",
     "conditions",
@@ -19,6 +19,7 @@ const MODULES: [&str; 16] = [
     "evidence",
     "grounds",
     "history",
+    "monthly",
     "overhead",
     "program_steps",
     "record",

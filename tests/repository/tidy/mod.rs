@@ -123,10 +123,14 @@ fn every_data_type_is_on_its_list() {
 #[test]
 fn every_checker_is_asked_by_the_judge() {
     let folder = "harness/streams/src/judge/checkers";
-    // `judge` receives a `Comparison`, and the findings of the checker `reference`.
-    listed(folder, &["comparison", "reference"], ("pub fn judge_without(", "\n}\n"), |name| {
-        format!("{name}::")
-    });
+    // `judge` receives a `Comparison`, and the findings of the checker `reference`. No verdict needs
+    // `times`.
+    listed(
+        folder,
+        &["comparison", "reference", "times"],
+        ("pub fn judge_without(", "\n}\n"),
+        |name| format!("{name}::"),
+    );
     // The ledger is built once for all checkers.
     assert!(text_of("harness/streams/src/judge/checkers/comparison.rs").contains("Ledger::new("));
 }

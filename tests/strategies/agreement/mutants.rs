@@ -188,6 +188,7 @@ fn an_answer_of_the_storage_to_the_wrong_process_is_noticed() {
         let asker = traces.flatten().find(asks).expect("a region restarts from the store");
         let node = log.plan.systems.node(NodeId(asker.handler.node));
         trial.extra = Some(PlannedFault {
+            is_tried: false,
             draws: None,
             kind: FaultKind::ProcessCrash,
             effect: Effect::Crash {

@@ -50,12 +50,25 @@ fn instances_are_tried_once_only_if_they_are_alike() {
     assert_eq!(machines(&records(&parallel)), ["pair", "total"]);
     let skewed = parallel.replace("keys = 50", "keys = 50, hot = '30%'");
     assert_eq!(machines(&records(&skewed)), ["pair", "total/0", "total/1"]);
+    let slow = "fault = [{ slow-node = { node = 'total/1' }, at = '1s' }, ";
+    let singled_out = parallel.replace("fault = [", slow);
+    assert_eq!(machines(&records(&singled_out)), ["pair", "total/0", "total/1"]);
 }
 
 #[test]
 fn a_fault_after_the_stream_tests_no_machine() {
     let tried = records(&job("passive-standby", &ANY.replace("2.2s", "20s")));
     assert!(tried.iter().all(|record| record.status == Status::Inconclusive));
+}
+
+#[test]
+fn a_machine_may_be_idle_only_if_the_fault_disturbs_another() {
+    let slow = job("checkpoint-rollback", &ANY.replace("machine-loss", "slow-node"));
+    assert!(records(&slow).iter().all(|record| record.status == Status::Held));
+    // Without a service time, no machine can be slowed, and a nuisance is no evidence for that.
+    let lossy = "fault = [{ message-loss = { from = 'pair', to = 'total', probability = '5%' }, at = '1s' }, ";
+    let free = slow.replace("pipeline.capacity_per_s", "# ").replace("fault = [", lossy);
+    assert!(records(&free).iter().all(|record| record.status == Status::Inconclusive));
 }
 
 #[test]
@@ -72,6 +85,7 @@ fn failures_that_cannot_be_tried_alone_are_rejected() {
         (format!("{ANY}, {}", ANY.replace("'2.2s'", "{ after = '1s' }")), "separate runs"),
         (ANY.replace("'any'", "['any', 'pair']"), "cannot be used here"),
         (format!("{rated}, {ANY}"), "this failure has no rate"),
+        (format!("{rated}, {}", ANY.replace("any", "pair")), "this failure has no rate"),
         (rated.replace("= 2,", "= -1,"), "per_month"),
         (rated.replace("= 2,", "= 'often',"), "per_month"),
     ] {

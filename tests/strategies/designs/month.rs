@@ -34,6 +34,20 @@ fn the_month_adds_up_each_failure_at_its_rate_and_for_all_its_instances() {
 }
 
 #[test]
+fn what_a_nuisance_costs_all_day_is_not_charged_to_a_failure() {
+    let tried = records(&format!(
+        "strategies = ['passive-standby']
+        fault = [
+            {{ redelivery = {{ from = 'orders', to = 'pair', probability = '20%', within = '1s', first_fails = '100%' }}, at = '1s' }},
+            {{ slow-link = {{ from = 'pair', to = 'total', by = '10ms' }}, at = '2s', for = '2s', per_month = 100 }},
+        ]{BILLING}"
+    ));
+    let month = tried[0].monthly.expect("the failure has a rate");
+    assert!(tried[0].counts.lost > 0 && month.lost == 0, "{month:?}");
+    assert!(month.downtime.ns().is_some_and(|ns| ns <= 100 * 10 * MS), "{month:?}");
+}
+
+#[test]
 fn a_machine_that_never_returns_leaves_the_availability_unknown() {
     let tried = records(&format!(
         "strategies = ['amnesia']

@@ -70,6 +70,26 @@ fn a_nuisance_that_overloads_the_job_is_a_fault_with_a_recovery() {
 }
 
 #[test]
+fn a_backlog_after_a_nuisance_counts_with_or_without_other_faults() {
+    let brief = "{ pause = { node = 'count' }, at = '25s', for = '100ms' }";
+    for fault in [
+        "{ slow-link = { from = 'clicks', to = 'count', by = '5s' }, at = '5s', for = '2s' }",
+        "{ message-loss = { from = 'clicks', to = 'count', probability = '95%' }, at = '5s', for = '5s' }",
+        "{ slow-node = { node = 'count', times = 4 }, at = '5s', for = '5s' }",
+    ] {
+        let alone = recovery_ms(&run("checkpoint-rollback", &[fault]));
+        assert!(alone > 6_000, "{fault}: {alone} ms");
+        for other in [brief, REORDER] {
+            let beside = recovery_ms(&run("checkpoint-rollback", &[fault, other]));
+            assert!(
+                beside.abs_diff(alone) < alone / 10,
+                "{fault}, {other}: {alone} and {beside} ms"
+            );
+        }
+    }
+}
+
+#[test]
 fn the_outage_at_the_start_of_a_very_slow_link_counts() {
     let slow = "{ slow-link = { from = 'count', to = 'out', by = '5s' }, at = '12s' }";
     let brief = "{ pause = { node = 'count' }, at = '2s', for = '100ms' }";
@@ -148,9 +168,11 @@ impl Job {
         let capacity = rate * dice.one_of(&[18, 25, 40]) / 10 / instances;
         let interval_ms = dice.one_of(&[2_000, 3_000]);
         let misses = dice.one_of(&[4, 6, 8]);
+        let retransmit = dice.one_of(&["20ms", "200ms"]);
         let settings = format!(
             "seeds = '{seed}..{}'
             strategies = ['{strategy}']
+            network.retransmit = '{retransmit}'
             source = {{ dedup = 'id', max_disorder = '100ms' }}
             sink = {{ kind = '{kind}', reads = '{reads}' }}
             timing = {{ interval = '{interval_ms}ms', heartbeat = '500ms', misses = {misses}, \

@@ -28,6 +28,23 @@ fn a_plain_sink_is_not_confirmed_because_only_the_join_was_failed() {
 }
 
 #[test]
+fn neither_a_rate_nor_another_fault_at_any_machine_keeps_the_loss_at_the_join() {
+    let harmless = "at = '2.2s' }, { pause = { node = 'any' }, at = '4s', for = '5ms' }";
+    for changed in ["at = '2.2s', per_month = 2 }", harmless] {
+        let printed =
+            pick(&billing("").replace("at = '2.2s' }", changed), &[]).exits(1).unwrapped();
+        assert!(printed.contains("at least once, but exactly once is required"), "{printed}");
+    }
+}
+
+#[test]
+fn rates_in_several_cases_give_no_month() {
+    let cases = "[[case]]\nmatrix.'fault.0.per_month' = [1, 2]";
+    let ran = pick(&billing(cases), &["--require", "monthly.downtime < 1s"]);
+    ran.exits(2).complains("put all failures into one case");
+}
+
+#[test]
 fn cases_that_differ_only_in_their_faults_are_one_candidate() {
     let cases = "[[case]]\nname = 'join'\n\
                  [[case]]\nname = 'writer'\nset.'fault.0.machine-loss.node' = 'total'";

@@ -16,6 +16,7 @@ use crate::pick::{
 use aftermath_core::Registry;
 use aftermath_record::files::records_jsonl;
 use aftermath_record::measure::{Axes, Measure, bare_share_warning};
+use aftermath_record::quantity::Quantity;
 use aftermath_record::record::Status;
 use aftermath_record::success::{Completeness, PassDecision, Standing, decide};
 use aftermath_record::summary::{Report, Row};
@@ -51,7 +52,9 @@ pub fn pick(args: &PickArgs, registry: &Registry) -> Result<Exit, UsageError> {
     if !has_history {
         complain(&String::from_iter(args.require.iter().filter_map(|it| bare_share_warning(it))));
     }
-    let checked = requirements.check_measurable(&blocks).and_then(|()| Designs::of(&blocks));
+    let needs_month = requirements.quantities().into_iter().any(Quantity::is_monthly);
+    let checked =
+        requirements.check_measurable(&blocks).and_then(|()| Designs::of(&blocks, needs_month));
     let designs = checked.map_err(|error| wrong(harmless(&error)))?;
     let seeds = campaign.seeds.clone().unwrap_or_else(|| scenario.seeds.clone());
     let count = args.confirm.map_or(seeds.end - seeds.start, |count| count.get() as u64);

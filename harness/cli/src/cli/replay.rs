@@ -132,7 +132,7 @@ fn strategy(
 ) -> Result<Exit, UsageError> {
     let worlds = args.world.unwrap_or(scenario.worlds).of_seed(id.seed);
     let shared = SharedReference::default();
-    let failures = FailuresSubject::of(scenario, case, Worlds::Events, &shared);
+    let failures = FailuresSubject::of(scenario, case, worlds, &shared);
     let of_failure = failures.as_ref().map(|failures| failures.placed(id, None));
     let placed = PlacedCase::of(scenario, of_failure.as_ref().unwrap_or(case), id);
     let case = &*placed.case;

@@ -2,6 +2,7 @@
 //! [design](aftermath_record::summary::design), and their runs are judged together.
 
 use aftermath_record::frontier::conditions;
+use aftermath_record::record::RunIdentity;
 use aftermath_record::summary::Row;
 use aftermath_record::summary::design::{self, Sections};
 use aftermath_runner::explore::campaign::{Block, Outcome};
@@ -17,8 +18,9 @@ impl Designs {
     ///
     /// # Errors
     /// Names two designs that are no alternatives, with a hint. The pick of one could otherwise be a
-    /// strategy that loses data under the faults of the other.
-    pub fn of(blocks: &[Block]) -> Result<Designs, String> {
+    /// strategy that loses data under the faults of the other. If the requirements `needs_month`, also
+    /// names a design whose rates are in several cases.
+    pub fn of(blocks: &[Block], needs_month: bool) -> Result<Designs, String> {
         reject_drawn_jobs(blocks)?;
         let settings: Vec<Sections> = blocks.iter().map(setting).collect();
         let cases = blocks.iter().zip(&settings).map(|(block, setting)| match block.case {
@@ -34,6 +36,15 @@ impl Designs {
             let name = design::name(cases.clone().map(AnyCase::name));
             let key = |case: AnyCase| (case.name().to_owned(), case.label().to_owned());
             names.extend(cases.map(|case| (key(case), name.clone())));
+            let mut rated = members.iter().filter(|at| {
+                blocks[**at].case.faults().iter().any(|fault| fault.per_month.is_some())
+            });
+            if needs_month && rated.nth(1).is_some() {
+                return Err(format!(
+                    "several cases of \"{name}\" have rates, and a month adds up those of one case; \
+                     put all failures into one case, or select one with --case"
+                ));
+            }
             if !has_faults(&settings[members[0]]) {
                 continue;
             }
@@ -77,6 +88,13 @@ pub(super) fn renamed(outcome: &Outcome, name: impl Fn(&str, &str) -> String) ->
     let (mut records, mut cases) = (outcome.records.clone(), outcome.cases.clone());
     for run in records.iter_mut().map(|record| &mut record.run) {
         run.case = name(&run.case, &run.strategy);
+    }
+    // The month of the case with rates is that of its whole design.
+    let key = |run: &RunIdentity| (run.case.clone(), run.strategy.clone(), run.seed);
+    let months = records.iter().filter_map(|record| Some((key(&record.run), record.monthly?)));
+    let months: BTreeMap<_, _> = months.collect();
+    for record in records.iter_mut().filter(|record| record.monthly.is_none()) {
+        record.monthly = months.get(&key(&record.run)).copied();
     }
     for case in &mut cases {
         case.case = name(&case.case, &case.strategy);

@@ -12,10 +12,11 @@ use aftermath_core::seed::Seed;
 use aftermath_judge::plan::{runs_of_seed, settled};
 use aftermath_judge::record::RunId;
 use aftermath_record::format::step::Step;
-use aftermath_record::record::Record;
+use aftermath_record::record::{Record, Status};
 use aftermath_record::timeline::Timeline;
 use aftermath_scenario::config::{Case, Failure, FaultAt, Scenario, Worlds};
 use aftermath_scenario::{Heading, case_setting};
+use aftermath_streams::judge::impact::IDLE_MACHINE;
 use aftermath_streams::sharing::SharedReference;
 use aftermath_systems::protocol::Nanos;
 use std::cell::RefCell;
@@ -105,9 +106,9 @@ impl<'a> FailuresSubject<'a> {
     /// Makes a record of the [placed](Self::placed) case one of the case as it was written.
     pub fn describe(&self, id: RunId, record: &mut Record) {
         let has_rates = self.failures.iter().any(|(failure, _)| failure.per_month.is_some());
-        if has_rates || self.case.config.stepped_fault().is_some() {
-            let whole = self.run(id).record;
-            (record.step, record.monthly) = (whole.step, whole.monthly);
+        // These parts of a record depend on the other runs of its seed.
+        if has_rates || self.case.config.stepped_fault().is_some() || is_idle(record) {
+            *record = self.run(id).record;
         }
         self.name(record);
     }
@@ -126,31 +127,55 @@ impl<'a> FailuresSubject<'a> {
         });
     }
 
+    /// The runs of one failure. Returns `None` if `stop` was set before the last.
+    fn runs_of(
+        &self,
+        numbers: &Range<u32>,
+        (seed, may_be_idle): (u64, bool),
+        stop: &AtomicBool,
+    ) -> Option<Vec<JudgedRun>> {
+        let case_of = |id| {
+            let mut case = self.case_of(id).0;
+            case.config.failure.iter_mut().for_each(|failure| failure.may_be_idle &= may_be_idle);
+            case
+        };
+        let ids = numbers.clone().map(|number| RunId { seed, stratum: Some(number) });
+        let case = case_of(RunId { seed, stratum: Some(numbers.start) });
+        if case.config.stepped_fault().is_some() {
+            let steps = SteppedSubject::new(self.scenario, &case, self.worlds);
+            let steps = steps.numbered_from(numbers.start);
+            return ids.map(|id| steps.run_unless(id, stop)).collect();
+        }
+        let run = |id| (!stop.load(Ordering::Relaxed)).then(|| self.subject(&case_of(id)).run(id));
+        ids.map(run).collect()
+    }
+
     /// Returns `None` if `stop` was set before the last run.
     fn make_runs(&self, seed: u64, stop: &AtomicBool) -> Option<Vec<JudgedRun>> {
         let mut runs = Vec::new();
-        for (_, numbers) in &self.failures {
-            let mut ids = numbers.clone().map(|number| RunId { seed, stratum: Some(number) });
-            let (case, first) = self.case_of(RunId { seed, stratum: Some(numbers.start) });
-            if case.config.stepped_fault().is_some() {
-                let steps =
-                    SteppedSubject::new(self.scenario, &case, self.worlds).numbered_from(first);
-                ids.try_for_each(|id| steps.run_unless(id, stop).map(|run| runs.push(run)))?;
-            }
-            for id in ids {
-                if stop.load(Ordering::Relaxed) {
-                    return None;
-                }
-                runs.push(self.subject(&self.case_of(id).0).run(id));
-            }
+        for of_fault in self.failures.chunk_by(|(a, _), (b, _)| a.fault == b.fault) {
+            let make = |may_be_idle| -> Option<Vec<JudgedRun>> {
+                let all =
+                    of_fault.iter().map(|(_, it)| self.runs_of(it, (seed, may_be_idle), stop));
+                Some(all.collect::<Option<Vec<_>>>()?.concat())
+            };
+            let own = make(true)?;
+            // A fault that disturbs no machine at all has tested none.
+            let has_effect = |run: &JudgedRun| {
+                run.record.status != Status::Inconclusive && !is_idle(&run.record)
+            };
+            let is_untested =
+                own.iter().any(|run| is_idle(&run.record)) && !own.iter().any(has_effect);
+            runs.extend(if is_untested { make(false)? } else { own });
         }
         let tried = self.failures.iter().filter_map(|(failure, numbers)| {
             let runs = &runs[numbers.start as usize..numbers.end as usize];
             Some(Tried { per_month: failure.count_per_month()?, runs })
         });
         let tried: Vec<Tried> = tried.collect();
+        let nuisances = self.case.config.without_failures().faults.len();
         let month = (!tried.is_empty())
-            .then(|| monthly(&tried, &self.subject(self.case).reference(seed).log))
+            .then(|| monthly(&tried, nuisances, &self.subject(self.case).reference(seed).log))
             .flatten();
         for run in &mut runs {
             run.record.monthly = month;
@@ -158,6 +183,10 @@ impl<'a> FailuresSubject<'a> {
         }
         Some(runs)
     }
+}
+
+fn is_idle(record: &Record) -> bool {
+    record.faults.iter().any(|fault| fault.met == [IDLE_MACHINE])
 }
 
 impl Subject for FailuresSubject<'_> {

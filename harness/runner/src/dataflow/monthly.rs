@@ -16,11 +16,17 @@ pub(super) struct Tried<'a> {
     pub runs: &'a [JudgedRun],
 }
 
-/// `None` if some run shows no result.
-pub(super) fn monthly(failures: &[Tried], reference: &RunLog) -> Option<Monthly> {
+/// `None` if some run shows no result, or cannot tell the cost of its failure from that of the
+/// `nuisances` that are in every run.
+pub(super) fn monthly(failures: &[Tried], nuisances: usize, reference: &RunLog) -> Option<Monthly> {
     let counted = || failures.iter().filter(|failure| failure.per_month > 0.0);
     let records = || counted().flat_map(|failure| failure.runs).map(|run| &run.record);
-    if records().any(|record| record.status == Status::Inconclusive || record.is_unproven()) {
+    let has_result = |record: &Record| {
+        let apart =
+            record.faults.iter().filter(|it| it.recovery.is_none_or(|it| it.is_of_nuisance));
+        record.status != Status::Inconclusive && !record.is_unproven() && apart.count() >= nuisances
+    };
+    if !records().all(has_result) {
         return None;
     }
     let sum = |value: &dyn Fn(&Record) -> u64| {
@@ -54,9 +60,7 @@ pub(super) fn monthly(failures: &[Tried], reference: &RunLog) -> Option<Monthly>
 /// The downtimes of the faults of a run, without those of the nuisances beside them.
 fn downtimes(record: &Record) -> impl Iterator<Item = Time> {
     let recoveries = record.faults.iter().filter_map(|fault| fault.recovery);
-    let has_background = record.conditions.nuisances.is_some();
-    let own = recoveries.filter(move |recovery| !(has_background && recovery.is_of_nuisance));
-    own.map(|recovery| recovery.downtime())
+    recoveries.filter(|recovery| !recovery.is_of_nuisance).map(|recovery| recovery.downtime())
 }
 
 /// The mean over runs, each with its weight.

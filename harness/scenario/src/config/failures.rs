@@ -48,6 +48,9 @@ pub struct Failure {
     /// The number of instances that are alike, and for which the target stands.
     pub instances: u16,
     pub per_month: Option<MonthlyRate>,
+    /// Whether its run tests something even without an effect, as the loss of an idle standby does.
+    /// That is so if the same fault has an effect at another machine.
+    pub may_be_idle: bool,
 }
 
 impl Failure {
@@ -76,9 +79,10 @@ impl RunConfig {
     /// The failures in the order of their runs; none if all faults are in every run.
     pub fn failures(&self) -> Vec<Failure> {
         let mut failures = Vec::new();
-        for (number, fault) in self.faults.iter().enumerate() {
-            let failure = |target, instances| Failure {
+        for (number, fault) in self.faults.iter().enumerate().filter(|_| self.failure.is_none()) {
+            let failure = |target: Option<Target>, instances| Failure {
                 fault: number,
+                may_be_idle: target.is_some(),
                 target,
                 instances,
                 per_month: fault.per_month,
@@ -93,12 +97,15 @@ impl RunConfig {
         failures
     }
 
-    /// The configuration of the runs of one failure.
+    /// The configuration of the runs of one failure. Its fault is the only one with a rate, which is
+    /// zero if it had none.
     #[must_use]
     pub fn with_failure(&self, failure: Failure) -> RunConfig {
         let mut faults = Vec::new();
         for (number, (fault, owner)) in self.faults.iter().zip(self.owners()).enumerate() {
-            let mut fault = FaultConfig { per_month: None, ..fault.clone() };
+            let per_month =
+                (number == failure.fault).then(|| fault.per_month.unwrap_or(0.0.into()));
+            let mut fault = FaultConfig { per_month, ..fault.clone() };
             if let Some(target) = failure.target.as_ref().filter(|_| number == failure.fault) {
                 fault.place = FaultPlace::nodes(vec![target.clone()]);
                 if let FaultAt::Stepped { any_instance, .. } = &mut fault.at {
@@ -110,6 +117,13 @@ impl RunConfig {
             }
         }
         RunConfig { faults, failure: Some(failure), ..self.clone() }
+    }
+
+    /// The same faults as plain ones, if the configuration is that of one failure.
+    #[must_use]
+    pub fn with_plain_faults(mut self) -> RunConfig {
+        self.faults.iter_mut().for_each(|fault| fault.per_month = None);
+        RunConfig { failure: None, ..self }
     }
 
     /// The configuration with only the faults that are in every run.
@@ -154,7 +168,7 @@ impl RunConfig {
             let (strategy, options) = self.strategy_of(name);
             let has_standby = is_protected && (strategy.build)(options).spares_min() > 0;
             let instances = self.lasting_instances(name);
-            if self.are_alike(instances) {
+            if self.are_alike(name, instances) {
                 add(name, 0, instances, has_standby);
             } else {
                 (0..instances).for_each(|instance| add(name, instance, 1, has_standby));
@@ -174,11 +188,18 @@ impl RunConfig {
         later.map_or(first, |rescale| rescale.to.min(first))
     }
 
-    /// Whether so many instances get about equal shares of the input.
-    fn are_alike(&self, instances: u16) -> bool {
+    /// Whether the instances of an operator get about equal shares of the input, and no other fault
+    /// singles one of them out.
+    fn are_alike(&self, operator: &str, instances: u16) -> bool {
+        let names_one = |fault: &FaultConfig| {
+            let mut ends = fault.place.ends().into_iter().flatten();
+            fault.place.targets().iter().any(|target| target.operator == operator)
+                || ends.any(|end| end.operator == operator && end.instance.is_some())
+        };
         let InputConfig::Generated { keys, hot, .. } = self.input else { return false };
         hot == Default::default()
             && self.rescale.is_none()
+            && !self.faults.iter().any(names_one)
             && u64::from(keys) >= KEYS_OF_ALIKE_INSTANCE * u64::from(instances)
     }
 }

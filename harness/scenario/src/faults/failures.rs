@@ -29,7 +29,9 @@ pub fn check(settings: &Settings, config: &RunConfig) {
                         machine and omit `per_month`";
             settings.key_error(&at, Problem::new(wrong).help(help));
         }
-        if is_at_any && has_rates && fault.per_month.is_none() {
+        let is_part_of_another =
+            owners[number].map_or(fault.is_lasting_nuisance(), |it| it != number);
+        if has_rates && fault.per_month.is_none() && !is_part_of_another {
             let wrong = Problem::new("this failure has no rate, but another one has");
             let help = "give it `per_month` too, or per_month = 0 to leave it out of the month";
             settings.key_error(&format!("fault.{number}"), wrong.help(help));

@@ -11,8 +11,8 @@
 //! The run and its control lose different packets, so either can be slower by chance. [`Noise`] says
 //! by how much.
 //!
-//! Nuisances that make a backlog grow or cause a failover are no background. They are measured like
-//! any other fault.
+//! Nuisances that make a backlog grow or cause a failover are no background. The control run then
+//! has only those that never end, and the others are measured like any fault.
 
 use crate::judge::impact::FaultFacts;
 use crate::judge::metrics::normal::normal_lag;
@@ -57,10 +57,10 @@ impl Background {
         normal_lag(&self.control).widened(noise.steady)
     }
 
-    /// By how much `run` can be slower than the control run without any backlog.
-    pub fn noise(&self, run: &RunLog, faults: &[FaultFacts]) -> Noise {
+    /// By how much `run` can be slower than the control run without any backlog. `numbers` are those
+    /// of the control run's faults in the schedule of `run`.
+    pub fn noise(&self, run: &RunLog, faults: &[FaultFacts], numbers: &[usize]) -> Noise {
         let plan = &run.plan;
-        let numbers: Vec<usize> = nuisances(plan).map(|(number, _)| number).collect();
         let in_control = self.control.hits();
         let mut noise = Noise::default();
         for fault in faults {
@@ -77,13 +77,8 @@ impl Background {
         if noise.passing > 0 && plan.systems.edges.iter().any(|edge| edge.contract.commits) {
             noise.passing += plan.systems.settings.interval;
         }
-        Noise { nuisances: numbers, ..noise }
+        Noise { nuisances: numbers.to_vec(), ..noise }
     }
-}
-
-/// The lasting nuisances of a plan, with their numbers in its schedule.
-pub fn nuisances(plan: &RunPlan) -> impl Iterator<Item = (usize, &PlannedFault)> {
-    plan.faults.iter().enumerate().filter(|(_, fault)| fault.is_lasting_nuisance())
 }
 
 /// By how much a nuisance delays each message, and some of them in addition, ns. The run and its
@@ -123,7 +118,7 @@ pub fn longest_delay(ledger: &Ledger) -> Nanos {
 pub fn builds_a_backlog(control: &RunLog, ledger: &Ledger) -> bool {
     let plan = &control.plan;
     let ripple = Slack::of(plan).ripple;
-    nuisances(plan).any(|(_, fault)| {
+    plan.faults.iter().any(|fault| {
         if let Effect::SlowServices { times } = fault.effect {
             return longest_delay(ledger) > ripple.saturating_mul(times);
         }
@@ -141,13 +136,32 @@ pub fn builds_a_backlog(control: &RunLog, ledger: &Ledger) -> bool {
     })
 }
 
-/// The times of a nuisance that leaves no backlog. The job is over each of its delays as soon as
-/// outputs go on, so its recovery time is its downtime.
-pub fn without_backlog(measured: Recovery) -> Recovery {
-    let downtime = measured.disruption.and_then(|it| it.downtime.at_least_ns());
-    let time = downtime.map_or(Time::None, Time::Ns);
-    let disruption =
-        measured.disruption.map(|it| Disruption { downtime: time, recovery_time: time, ..it });
-    let r3 = Time::Ns(downtime.unwrap_or(0));
-    Recovery { disruption, r3, catch_up: Time::None, is_of_nuisance: true, ..measured }
+/// The times of a nuisance that builds no backlog, from those that count until its last late output.
+/// Its recovery time is its downtime, or the time that the job needs after its end if that is longer.
+///
+/// Returns `None` if the job needs more than a quarter of the nuisance's length for that. Such a fault
+/// is an incident, and no lasting state of affairs.
+pub fn without_backlog(
+    plan: &RunPlan,
+    fault: &PlannedFault,
+    measured: Recovery,
+) -> Option<Recovery> {
+    let mut time = measured.disruption.and_then(|it| it.downtime.at_least_ns());
+    let downtime = time.map_or(Time::None, Time::Ns);
+    let length = fault.for_ns.filter(|_| !fault.is_endless_nuisance(plan.last_due_at()));
+    // A few messages that others have overtaken are no backlog.
+    let reorders =
+        matches!(fault.effect, Effect::Link(LinkEffect::Again { .. } | LinkEffect::Delay { .. }));
+    if let Some(length) = length.filter(|_| !reorders) {
+        let late_for = measured.disruption.and_then(|it| it.recovery_time.at_least_ns());
+        let after_its_end = late_for.and_then(|ns| ns.checked_sub(length));
+        if after_its_end > Some(length / 4) {
+            return None;
+        }
+        time = time.max(after_its_end);
+    }
+    let recovery_time = time.map_or(Time::None, Time::Ns);
+    let disruption = measured.disruption.map(|it| Disruption { downtime, recovery_time, ..it });
+    let r3 = Time::Ns(time.unwrap_or(0));
+    Some(Recovery { disruption, r3, catch_up: Time::None, is_of_nuisance: true, ..measured })
 }

@@ -13,6 +13,9 @@ use aftermath_record::words;
 use aftermath_systems::claim::FaultKind;
 use aftermath_systems::protocol::{Nanos, NodeId};
 
+/// Stands for the effects of a failure that [may be idle](aftermath_scenario::config::Failure), and was.
+pub const IDLE_MACHINE: &str = "nothing to disturb on this machine";
+
 /// A fault that was injected.
 pub struct FaultFacts<'a> {
     /// The machine that it hit. For a fault on links, one machine stands for their ends.
@@ -44,7 +47,11 @@ pub fn fault_facts(run: &RunLog) -> Vec<FaultFacts<'_>> {
     for (node, hit) in run.hits() {
         let kind = run.kind(hit.fault);
         let is_too_late = is_too_late(run, hit);
-        facts.push(FaultFacts { node, hit, kind, effects: effects(run, hit, kind), is_too_late });
+        let mut effects = effects(run, hit, kind);
+        if effects.is_empty() && run.plan.may_be_idle && run.plan.faults[hit.fault].is_tried {
+            effects.push(IDLE_MACHINE.to_string());
+        }
+        facts.push(FaultFacts { node, hit, kind, effects, is_too_late });
     }
     facts
 }
@@ -84,14 +91,7 @@ fn effects(run: &RunLog, hit: &FaultHit, kind: FaultKind) -> Vec<String> {
             unreachable!("the reader rejects these faults for strategies")
         }
     };
-    let mut effects: Vec<String> = words.into_iter().flatten().collect();
-    if effects.is_empty()
-        && run.plan.tries_standby
-        && !run.plan.faults[hit.fault].effect.is_nuisance()
-    {
-        effects.push("hit an idle standby".to_string());
-    }
-    effects
+    words.into_iter().flatten().collect()
 }
 
 /// "28 tuples dropped".
@@ -184,9 +184,13 @@ fn is_too_late(run: &RunLog, hit: &FaultHit) -> bool {
     hit.at > delivered_at(run) && items == 0 && !hit.unsent
 }
 
-/// The reason why no fault of a run had an effect; `None` if one had.
+/// The reason why no fault of a run had an effect, or not the failure that it tries; `None` if one had.
 pub fn idle(run: &RunLog, faults: &[FaultFacts]) -> Option<String> {
-    if faults.iter().any(|fault| !fault.reported().is_empty()) {
+    // The effect of a nuisance does not show that the failure beside it was tested.
+    let tries_a_failure = run.plan.faults.iter().any(|fault| fault.is_tried);
+    let counts =
+        |fault: &&FaultFacts| !tries_a_failure || run.plan.faults[fault.hit.fault].is_tried;
+    if faults.iter().filter(counts).any(|fault| !fault.reported().is_empty()) {
         return None;
     }
     let late = faults.iter().find(|fault| fault.is_too_late);

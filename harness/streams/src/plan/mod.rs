@@ -35,7 +35,7 @@ use aftermath_core::faults::{Effect, LinkEffect, StorageEffect};
 use aftermath_core::seed::Seed;
 use aftermath_core::sorting::sort;
 use aftermath_judge::plan::swarm::Drawn;
-use aftermath_scenario::config::{Failure, RunConfig};
+use aftermath_scenario::config::RunConfig;
 use aftermath_scenario::sections::{Reads, Storage};
 use aftermath_systems::claim::{Answer, Situation};
 use aftermath_systems::context::Cx;
@@ -81,10 +81,11 @@ pub struct RunPlan {
     /// If the faults change the inputs and do more than that: the plan in which the sources deliver
     /// these same inputs, and nothing else goes wrong.
     pub(crate) only_disorder: Option<Rc<RunPlan>>,
-    /// If there are lasting nuisances and other faults: the plan with only the nuisances.
-    pub(crate) only_nuisances: Option<Rc<RunPlan>>,
-    /// Whether the run tries the failure of a standby, and so tests something even if that is idle.
-    pub(crate) tries_standby: bool,
+    /// The plans that may serve as the background of the other faults, the preferred one first: that
+    /// with all lasting nuisances, and that with those which never end.
+    pub(crate) controls: Vec<Control>,
+    /// See [`Failure::may_be_idle`](aftermath_scenario::config::Failure::may_be_idle).
+    pub(crate) may_be_idle: bool,
     /// Whether some fault leaves processes alive. Then a leader may live on after its replacement.
     pub has_survivable_fault: bool,
     /// The faults on links that have an instant.
@@ -126,6 +127,16 @@ pub struct RunPlan {
     #[doc(hidden)]
     pub wrap_node: Option<Box<NodeWrapper>>,
 }
+
+/// The plan with only some of the faults of another.
+pub(crate) struct Control {
+    pub plan: Rc<RunPlan>,
+    /// For each of its faults, the number in the schedule of the other plan.
+    pub numbers: Vec<usize>,
+}
+
+/// Selects the faults of a plan.
+type Filter<'a> = dyn Fn(&PlannedFault) -> bool + 'a;
 
 type NodeWrapper = dyn Fn(&Cx, Box<dyn Node>) -> Box<dyn Node>;
 
@@ -186,21 +197,27 @@ impl RunPlan {
             return RunPlan::with_workload(&config, seed, stratum, drawn, workload);
         }
         let run = (seed, stratum);
-        let (mut plan, faults) = RunPlan::before_faults(config, run, drawn, workload, |_| true);
-        let with = |drawn, is_kept: fn(&PlannedFault) -> bool| {
+        let (mut plan, faults) = RunPlan::before_faults(config, run, drawn, workload, &|_| true);
+        let with = |drawn, is_kept: &Filter| {
             RunPlan::before_faults(config, run, drawn, workload::build(config, seed), is_kept)
         };
         plan.add_faults(faults);
         let does_more = plan.faults.len() > plan.intake.faults.len()
             || plan.link_faults.iter().any(|fault| !fault.pairs.is_empty());
         if does_more && !plan.intake.mishaps.is_empty() {
-            plan.only_disorder = Some(Rc::new(with(plan.drawn.clone(), |_| true).0));
+            plan.only_disorder = Some(Rc::new(with(plan.drawn.clone(), &|_| true).0));
         }
-        let nuisances = plan.faults.iter().filter(|fault| fault.is_lasting_nuisance()).count();
-        if (1..plan.faults.len()).contains(&nuisances) {
-            let (mut control, faults) = with(plan.drawn.clone(), PlannedFault::is_lasting_nuisance);
-            control.add_faults(faults);
-            plan.only_nuisances = Some(Rc::new(control));
+        let end = plan.last_due_at();
+        let is_endless = |fault: &PlannedFault| fault.is_endless_nuisance(end);
+        for is_kept in [&PlannedFault::is_lasting_nuisance as &Filter, &is_endless] {
+            let numbers =
+                Vec::from_iter((0..plan.faults.len()).filter(|it| is_kept(&plan.faults[*it])));
+            let is_new = plan.controls.iter().all(|known| known.numbers != numbers);
+            if is_new && (1..plan.faults.len()).contains(&numbers.len()) {
+                let (mut control, faults) = with(plan.drawn.clone(), is_kept);
+                control.add_faults(faults);
+                plan.controls.push(Control { plan: Rc::new(control), numbers });
+            }
         }
         plan
     }
@@ -211,7 +228,7 @@ impl RunPlan {
         (seed, stratum): (Seed, u32),
         drawn: Option<Drawn>,
         workload: Workload,
-        is_kept: fn(&PlannedFault) -> bool,
+        is_kept: &Filter,
     ) -> (RunPlan, Vec<PlannedFault>) {
         let assigned = Assignment::new(config);
         let systems = topology::build(config, &assigned, seed, workload);
@@ -266,8 +283,8 @@ impl RunPlan {
             faults: Vec::new(),
             intake: Intake::default(),
             only_disorder: None,
-            only_nuisances: None,
-            tries_standby: config.failure.as_ref().is_some_and(Failure::is_of_standby),
+            controls: Vec::new(),
+            may_be_idle: config.failure.as_ref().is_some_and(|failure| failure.may_be_idle),
             drawn: None,
             mutation: None,
             wrap_node: None,

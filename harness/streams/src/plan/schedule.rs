@@ -28,6 +28,8 @@ pub struct PlannedFault {
     pub trigger: Option<Trigger>,
     /// The number from which its chances are drawn; `None`: its place in the schedule.
     pub draws: Option<u64>,
+    /// Whether it is the one of several [failures](RunConfig::failures) that the run tries.
+    pub is_tried: bool,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -93,7 +95,13 @@ impl PlannedFault {
 
     /// Whether it is part of the [background](crate::judge::background) of the other faults.
     pub(crate) fn is_lasting_nuisance(&self) -> bool {
-        self.trigger.is_none() && self.effect.is_lasting_nuisance(self.for_ns)
+        self.trigger.is_none() && !self.is_tried && self.effect.is_lasting_nuisance(self.for_ns)
+    }
+
+    /// Whether it is such a nuisance, and has no end of its own. The plan ends a fault on links with
+    /// the stream, at `end`.
+    pub(crate) fn is_endless_nuisance(&self, end: Nanos) -> bool {
+        self.is_lasting_nuisance() && (self.for_ns.is_none() || self.over_at() == end)
     }
 
     /// The longest time by which the fault delays a message, ns.
@@ -134,7 +142,16 @@ pub fn at_instant(plan: &Plan, fault: &FaultConfig, at: Nanos) -> Vec<PlannedFau
         };
         let draws = fault.draws.map(|first| first.saturating_add(number));
         let trigger = trigger.clone();
-        PlannedFault { kind: fault.kind(), effect, place, at, for_ns, trigger, draws }
+        PlannedFault {
+            kind: fault.kind(),
+            effect,
+            place,
+            at,
+            for_ns,
+            trigger,
+            draws,
+            is_tried: fault.per_month.is_some(),
+        }
     };
     (0..).zip(places(plan, &fault.place)).map(planned).collect()
 }

@@ -4,8 +4,8 @@
 //! weakest of theirs, and each of its numbers is the worst.
 
 use crate::format::quantity::Quantity;
-use crate::summary::frontier::{Objection, Observed};
 use crate::summary::measure::{Certainty, Extent};
+use crate::summary::observed::{Objection, Observed};
 use crate::summary::row::Row;
 use crate::summary::tried::Tried;
 use crate::words::matrix::MatrixCase;
@@ -132,8 +132,12 @@ impl<'a> Design<'a> {
     }
 
     /// The range of a quantity in its worst row; `None` if some row lacks it. It is exact only if all
-    /// rows are.
+    /// rows are. A month adds up the failures of one case, so a design has none if several have rates.
     pub fn extent(&self, quantity: Quantity) -> Option<Extent> {
+        if quantity.is_monthly() {
+            let mut rated = self.rows.iter().filter(|row| row.has_rates());
+            return Extent::of(rated.next().filter(|_| rated.next().is_none())?, quantity);
+        }
         let all: Option<Vec<Extent>> =
             self.rows.iter().map(|it| Extent::of(it, quantity)).collect();
         let all = all?;

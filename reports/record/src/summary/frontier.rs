@@ -4,92 +4,14 @@
 //! its numbers.
 
 use crate::format::quantity::Quantity;
-use crate::format::record::{Status, ValueClass};
 use crate::summary::design::Design;
 use crate::summary::measure::{Certainty, Extent};
+pub use crate::summary::observed::{Objection, Observed};
 use crate::summary::row::Row;
-use crate::words::history::main_guarantees;
-use crate::words::outcome::Delivery;
-use crate::words::{INCOMPLETE, title};
+use crate::words::title;
 use aftermath_units::sorting::{sort, sort_by};
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
-
-/// The guarantee that every run of a row showed.
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub enum Observed {
-    /// Exactly, at least or at most once, with the right values.
-    Delivery(Delivery),
-    /// What the checkers of a history confirmed, and the allowed anomalies, in words.
-    History(String),
-}
-
-/// Why a row is on no frontier, whatever its numbers are. The gravest reason comes first.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub enum Objection {
-    /// A claimed guarantee or an expectation was violated.
-    Broken,
-    /// Runs are missing, and may be the worst.
-    Incomplete,
-    /// At least one run is inconclusive.
-    Inconclusive,
-    /// At least one run had no fault with an effect.
-    Untested,
-    /// Values or states were wrong, or outputs were both lost and duplicated.
-    NoGuarantee,
-    /// The strategy claims nothing for the faults of at least one run.
-    NotCovered,
-    /// The strategy is a deliberately wrong variant.
-    Planted,
-}
-
-impl Observed {
-    /// # Errors
-    /// The reason why the runs of the row show no guarantee.
-    pub fn of(row: &Row) -> Result<Observed, Objection> {
-        let outcome = row.outcome();
-        let is_wrong = outcome.wrong
-            || outcome.delivery == Delivery::Neither
-            || row.shown.value != ValueClass::Same
-            || !row.shown.state_same
-            || !row.shown.settles;
-        let is_only_rescaled = row[Quantity::FaultsStruck].total + u128::from(row.unreached) == 0
-            && row[Quantity::RunningAgain].above_zero == row.runs;
-        if row.verdict() == Status::Broken {
-            Err(Objection::Broken)
-        } else if row.lacks_runs {
-            Err(Objection::Incomplete)
-        } else if row.count(Status::Inconclusive) > 0 || row.is_unproven() {
-            Err(Objection::Inconclusive)
-        } else if row[Quantity::FaultsMet].above_zero < row.trials() && !is_only_rescaled {
-            Err(Objection::Untested)
-        } else if is_wrong && row.history.is_none() {
-            Err(Objection::NoGuarantee)
-        } else if row.count(Status::NotCovered) > 0 {
-            Err(Objection::NotCovered)
-        } else if row.planted.is_some() {
-            Err(Objection::Planted)
-        } else if row.application().is_some() {
-            // Outputs whose claims allow different harms have no guarantee in common.
-            let common = (!is_wrong).then_some(Observed::Delivery(outcome.delivery));
-            Ok(common.unwrap_or_else(|| Observed::History(row.observed_words())))
-        } else if let Some(runs) = &row.history {
-            let mut words = main_guarantees(runs.measured()).join(", ");
-            if !runs.anomalies.is_empty() {
-                words += &format!("; allowed: {}", row.observed_words());
-            }
-            Ok(Observed::History(words))
-        } else {
-            Ok(Observed::Delivery(outcome.delivery))
-        }
-    }
-
-    /// Whether this guarantee is at least as strong as `other`.
-    pub fn implies(&self, other: &Observed) -> bool {
-        let exactly_once = Observed::Delivery(Delivery::ExactlyOnce);
-        self == other || (*self == exactly_once && matches!(other, Observed::Delivery(_)))
-    }
-}
 
 /// Why a measured value says nothing about the same job in production.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -269,29 +191,6 @@ pub fn frontiers(points: &[Point<'_>]) -> Vec<Frontier> {
     frontiers
 }
 
-impl Objection {
-    pub fn words(self) -> &'static str {
-        match self {
-            Objection::Broken => "broken",
-            Objection::Incomplete => INCOMPLETE,
-            Objection::Inconclusive => "inconclusive",
-            Objection::Untested => "not tested by a fault",
-            Objection::NoGuarantee => "no guarantee",
-            Objection::NotCovered => "not covered",
-            Objection::Planted => "planted bug",
-        }
-    }
-}
-
-impl Observed {
-    pub fn words(&self) -> &str {
-        match self {
-            Observed::Delivery(delivery) => delivery.badge().words,
-            Observed::History(words) => words,
-        }
-    }
-}
-
 impl Drift {
     pub fn words(self, quantity: Quantity) -> String {
         let title = title(quantity);
@@ -308,7 +207,7 @@ impl Drift {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::format::record::{Record, SERVICE, Time};
+    use crate::format::record::{Record, SERVICE, Status, Time};
     use crate::sample;
     use crate::summary::Report;
 

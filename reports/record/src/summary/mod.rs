@@ -41,6 +41,7 @@ pub mod harm;
 pub mod history_runs;
 pub mod measure;
 pub mod noise;
+mod observed;
 pub mod overview;
 mod progress;
 mod report;

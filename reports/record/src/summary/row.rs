@@ -398,8 +398,13 @@ impl Row {
 
     /// Whether its case tries failures one by one.
     pub fn has_several_failures(&self) -> bool {
+        self.tried.is_at_any_machine || self.has_rates()
+    }
+
+    /// Whether its case says how often its failures happen.
+    pub fn has_rates(&self) -> bool {
         let mut faults = self.setting.iter().filter_map(|it| it.get("fault")).flatten();
-        self.tried.is_at_any_machine || faults.any(|fault| fault.contains("per_month = "))
+        faults.any(|fault| fault.contains("per_month = "))
     }
 
     /// Whether some run has the `monthly.*` quantities.

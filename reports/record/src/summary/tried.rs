@@ -16,6 +16,8 @@ pub struct Tried {
     pub most_at_once: usize,
     /// Whether a fault was tried at each machine.
     pub is_at_any_machine: bool,
+    /// Whether a failure was tried only at the place that it names.
+    pub is_at_named_place: bool,
 }
 
 impl Tried {
@@ -41,6 +43,7 @@ impl Tried {
             nuisances: nouns(&nuisances),
             most_at_once: failures.len(),
             is_at_any_machine: record.failed_machine.is_some(),
+            is_at_named_place: failures.len() > usize::from(record.failed_machine.is_some()),
         }
     }
 
@@ -59,6 +62,7 @@ impl Tried {
         }
         self.most_at_once = self.most_at_once.max(other.most_at_once);
         self.is_at_any_machine |= other.is_at_any_machine;
+        self.is_at_named_place |= other.is_at_named_place;
     }
 
     /// The faults of one run: "a lost machine at count".

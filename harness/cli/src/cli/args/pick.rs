@@ -46,6 +46,9 @@ the next is tried on other fresh seeds. A candidate is never picked if one of it
 inconclusive, outside the fault model or without an effective fault, or did not measure a
 quantity that you name.
 
+In a stream job, cases that differ only in their faults are one candidate, and a fault of one
+machine is also tried at each other protected machine.
+
 No limit on downtime, recovery time or memory is confirmed if the tuples kept for replay grow with
 uptime. A limit on either time is also tried with the faults late in the stream.
 

@@ -64,7 +64,7 @@ pub fn shrink(
 fn written_out(config: &RunConfig, plan: &RunPlan, id: RunId) -> RunConfig {
     let written = plan.drawn.as_ref().map_or(&config.faults, |drawn| &drawn.faults);
     let faults = settled(written, config, Seed(id.seed), id.stratum.unwrap_or(0));
-    RunConfig { faults, swarm: None, ..config.clone() }
+    RunConfig { faults, swarm: None, ..config.clone() }.with_plain_faults()
 }
 
 fn without_bug(scenario: &Scenario, heading: &Heading) -> String {

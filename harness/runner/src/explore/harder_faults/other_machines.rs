@@ -6,58 +6,57 @@ use aftermath_scenario::config::{
     ANY, Case, Expect, FaultAt, FaultPlace, Reach, RunConfig, Scenario, Target,
 };
 
-/// Makes the faults of a scenario that has one design faults at any protected machine. Returns
-/// `false` if they are at any machine already. Expectations are removed, because they are about the
-/// faults as they were written.
+/// Adds to a scenario that has one design each of its faults at any protected machine. Returns `false`
+/// if they are at any machine already. The new cases expect nothing, and have no rates, because both
+/// are about the faults as they were written.
 ///
 /// # Errors
 /// Why no fault can be moved, as a clause.
 pub fn spread_faults(scenario: &mut Scenario) -> Result<bool, &'static str> {
-    let is_spread =
-        |case: &Case| case.config.faults.iter().any(|it| case.config.is_at_any_machine(it));
-    if scenario.cases.iter().all(is_spread) {
-        return Ok(false);
-    }
     let mut cases: Vec<Case> = Vec::new();
-    let mut outcome = Err("there is no case");
+    let mut outcome = Ok(false);
     for case in &scenario.cases {
-        let spread = spread(case);
-        if outcome.is_err() {
-            outcome = spread.as_ref().map(|_| true).map_err(|why| *why);
-        }
-        let is_covered = |spread: &RunConfig| {
+        let mut is_replaced = false;
+        for named in with_named_faults(&case.config) {
+            let config = match spread(case, named) {
+                Ok(config) => config,
+                Err(why) => {
+                    outcome = if outcome == Ok(true) { outcome } else { Err(why) };
+                    continue;
+                }
+            };
+            outcome = Ok(true);
             let machines: Vec<Target> =
-                spread.failures().into_iter().filter_map(|it| it.target).collect();
-            case.config
-                .faults
-                .iter()
-                .flat_map(|it| it.place.targets())
-                .all(|it| machines.contains(it))
-        };
-        if !spread.as_ref().is_ok_and(is_covered) {
-            cases.push(case.clone());
+                config.failures().into_iter().filter_map(|it| it.target).collect();
+            let mut written = case.config.faults.iter().flat_map(|fault| fault.place.targets());
+            is_replaced =
+                case.config.failures().is_empty() && written.all(|it| machines.contains(it));
+            // Cases that differed in their machine are now the same.
+            if cases.iter().all(|known| known.config.faults != config.faults) {
+                let name = format!("{}, {ANY} machine", case.name);
+                cases.push(Case { name, config, expect: Expect::default(), ..case.clone() });
+            }
         }
-        // Cases that differed in their machine are now the same.
-        if let Ok(config) = spread
-            && cases.iter().all(|known| known.config.faults != config.faults)
-        {
-            let name = format!("{}, {ANY} machine", case.name);
-            cases.push(Case { name, config, expect: Expect::default(), ..case.clone() });
-        }
+        cases.extend((!is_replaced).then(|| case.clone()));
     }
-    if outcome.is_ok() {
-        scenario.cases = cases;
-    }
+    scenario.cases = cases;
     outcome
 }
 
-fn spread(case: &Case) -> Result<RunConfig, &'static str> {
-    let mut config = RunConfig { reach: Reach::Protected, ..case.config.clone() };
+/// One configuration for each kind of run of a case in which a fault names its place.
+fn with_named_faults(config: &RunConfig) -> Vec<RunConfig> {
+    let failures = config.failures();
+    let shared = config.without_failures();
+    let is_tested = failures.is_empty() || !shared.faults.iter().all(|it| it.is_lasting_nuisance());
+    let named = failures.into_iter().filter(|failure| failure.target.is_none());
+    let rated = named.map(|failure| config.with_failure(failure).with_plain_faults());
+    is_tested.then_some(shared).into_iter().chain(rated).collect()
+}
+
+fn spread(case: &Case, named: RunConfig) -> Result<RunConfig, &'static str> {
+    let mut config = RunConfig { reach: Reach::Protected, ..named };
     if case.draws.is_some() || config.swarm.is_some() {
         return Err("each seed draws faults or settings");
-    }
-    if config.faults.iter().any(|fault| fault.per_month.is_some()) {
-        return Err("the rate of a failure is that of the machine which it names");
     }
     let mut of_machines = config
         .faults

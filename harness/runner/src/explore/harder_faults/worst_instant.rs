@@ -81,9 +81,11 @@ fn stepped(
 ) -> Result<Vec<FaultConfig>, Unstepped> {
     let starts = earliest_starts(&faults);
     let starts = starts.ok_or(Unstepped::Impossible("a fault waits for a protocol point"))?;
-    let has_failure = !faults.iter().all(FaultConfig::is_lasting_nuisance);
+    let is_nuisance =
+        |fault: &FaultConfig| fault.is_lasting_nuisance() && !config.is_failure(fault);
+    let has_failure = !faults.iter().all(is_nuisance);
     let (nuisances, mut faults): (Vec<_>, Vec<_>) =
-        starts.into_iter().zip(faults).partition(|(_, it)| has_failure && it.is_lasting_nuisance());
+        starts.into_iter().zip(faults).partition(|(_, it)| has_failure && is_nuisance(it));
     faults.sort_by_key(|(start, _)| *start);
     let (first, last) = (faults[0].0, faults[faults.len() - 1].0);
     let cycle = config.cycle_ns();

@@ -78,7 +78,7 @@ pub struct ReferenceFacts {
     account_scope: Option<AccountScope>,
     /// The inputs of its aggregates, once a run has needed them.
     expected_inputs: OnceCell<Result<ExpectedInputs, NoAccount>>,
-    background: RefCell<Option<times::KnownBackground>>,
+    background: RefCell<Vec<times::KnownBackground>>,
 }
 
 impl ReferenceFacts {

@@ -2,13 +2,13 @@
 //! until the job runs again, so they are measured only here.
 
 use super::{Comparison, inputs};
-use crate::judge::background::{self, Background, NuisanceEffects, nuisances};
+use crate::judge::background::{self, Background, NuisanceEffects};
 use crate::judge::impact::{FaultFacts, fault_facts};
 use crate::judge::metrics::disruption::disruptions;
 use crate::judge::metrics::recovery::{FaultRecovery, recoveries};
 use crate::judge::metrics::running_again::running_again;
 use crate::judge::metrics::settling::Noise;
-use crate::plan::{PlannedFault, RunPlan};
+use crate::plan::{Control, PlannedFault, RunPlan};
 use crate::world::Ended;
 use crate::world::run::run;
 use aftermath_judge::ledger::Ledger;
@@ -31,7 +31,7 @@ pub struct Times {
     pub nuisances: Option<NuisanceCost>,
 }
 
-/// The last control run, for the next run with the same reference run and nuisances.
+/// A control run, for the next run with the same reference run and nuisances.
 pub(super) struct KnownBackground {
     reference: Rc<RunPlan>,
     nuisances: Vec<PlannedFault>,
@@ -42,13 +42,12 @@ pub(super) struct KnownBackground {
 impl Comparison<'_> {
     pub fn times(&self) -> Times {
         let plan = &self.run.plan;
-        if let Some(background) = plan.only_nuisances.as_ref().and_then(|it| self.background(it)) {
-            return self.against(&background);
+        for Control { plan, numbers } in &plan.controls {
+            if let Some(background) = self.background(plan) {
+                return self.against(&background, numbers);
+            }
         }
-        let is_all_day = |fault: &PlannedFault| {
-            fault.is_lasting_nuisance()
-                && (fault.for_ns.is_none() || fault.over_at() >= plan.last_due_at())
-        };
+        let is_all_day = |fault: &PlannedFault| fault.is_endless_nuisance(plan.last_due_at());
         let has_only_background = !plan.faults.is_empty() && plan.faults.iter().all(is_all_day);
         match has_only_background.then(|| self.nuisance_effects()).flatten() {
             Some(NuisanceEffects { recoveries, latency_rise, .. }) => {
@@ -64,11 +63,11 @@ impl Comparison<'_> {
         self.joined(recoveries, disruptions(run, reference, ledger, limits, recoveries, failovers))
     }
 
-    /// Measures the faults that are no lasting nuisances against the control run.
-    fn against(&self, background: &Background) -> Times {
+    /// Measures the other faults against the control run, which has those with these numbers.
+    fn against(&self, background: &Background, numbers: &[usize]) -> Times {
         let Background { control, effects } = background;
         let run = self.run;
-        let noise = background.noise(run, &self.faults);
+        let noise = background.noise(run, &self.faults, numbers);
         let normal = background.normal_lag(&noise);
         let mut ledger = Ledger::new(run.into(), &control.deliveries);
         if let Some(from) = self.ledger.pending_from() {
@@ -107,28 +106,31 @@ impl Comparison<'_> {
     /// Runs the plan with only the lasting nuisances, unless the previous run has done so.
     fn background(&self, plan: &Rc<RunPlan>) -> Option<Rc<Background>> {
         let mut known = self.reference_facts.background.borrow_mut();
-        known.take_if(|known| {
-            !Rc::ptr_eq(&known.reference, &self.reference.plan) || known.nuisances != plan.faults
+        known.retain(|known| {
+            let is_wanted = |control: &Control| control.plan.faults == known.nuisances;
+            Rc::ptr_eq(&known.reference, &self.reference.plan)
+                && self.run.plan.controls.iter().any(is_wanted)
         });
-        let known = known.get_or_insert_with(|| {
+        let at =
+            known.iter().position(|known| known.nuisances == plan.faults).unwrap_or(known.len());
+        if at == known.len() {
             // `replay` prints the debug messages of the run itself, and not those of this one.
             let control = with_default(NoSubscriber::new(), || run(plan, false));
             let effects =
                 Comparison::new(&control, self.reference, self.reference_facts).nuisance_effects();
-            KnownBackground {
+            known.push(KnownBackground {
                 reference: Rc::clone(&self.reference.plan),
                 nuisances: plan.faults.clone(),
                 background: effects.map(|effects| Rc::new(Background::new(control, effects))),
-            }
-        });
+            });
+        }
         // A run that was ended early expects only a part of the outputs.
-        known.background.clone().filter(|_| self.run.ended != Ended::Restarts)
+        known[at].background.clone().filter(|_| self.run.ended != Ended::Restarts)
     }
 
     /// What the faults of a run did, all of which are lasting nuisances. `None` if they are no
     /// background.
     fn nuisance_effects(&self) -> Option<NuisanceEffects> {
-        debug_assert_eq!(nuisances(&self.run.plan).count(), self.run.plan.faults.len());
         if [self.run, self.reference].iter().any(|run| run.ended != Ended::Drained)
             || !self.failovers.is_empty()
             || background::builds_a_backlog(self.run, &self.ledger)
@@ -136,7 +138,10 @@ impl Comparison<'_> {
             return None;
         }
         let Times { mut recoveries, latency_rise, .. } = self.against_reference();
-        recoveries.values_mut().for_each(|it| *it = background::without_backlog(*it));
+        let plan = &self.run.plan;
+        for (fault, recovery) in &mut recoveries {
+            *recovery = background::without_backlog(plan, &plan.faults[*fault], *recovery)?;
+        }
         let predictable = inputs::without_timed_outputs(self);
         let counts = predictable.as_ref().unwrap_or(self).ledger.counts();
         let (inputs_missing, inputs_repeated) = inputs::miscounted(self);

@@ -20,26 +20,21 @@ use aftermath_record::words::plural;
 pub(super) fn render(report: &Report, review: &Review, screen: Screen) -> String {
     let colour = screen.colour;
     let mut text = paragraph(&format!("{TITLE}:"), 0, BOLD, colour);
-    text += &table(report, review, |line| (&line.fields, &line.causes), screen);
-    if review.lines.iter().any(|line| !line.month.is_empty()) {
+    text += &table(report, &review.lines, screen);
+    if !review.months.is_empty() {
         text += &paragraph(&format!("{MONTH_TITLE}:"), 0, BOLD, colour);
-        text += &table(report, review, |line| (&line.month, ""), screen);
+        text += &table(report, &review.months, screen);
     }
     text.extend(review.notes.iter().map(|note| paragraph(note, 2, "", colour)));
     text
 }
 
-/// A table with the numbers that `content` gives for each design, and a remark below them.
-fn table<'a>(
-    report: &Report,
-    review: &'a Review,
-    content: impl Fn(&'a ReviewLine) -> (&'a [Field], &'a str),
-    screen: Screen,
-) -> String {
+/// A table of designs, each with its worst failures below it.
+fn table(report: &Report, lines: &[ReviewLine], screen: Screen) -> String {
     let mut table = Table::new();
     let mut case = &None;
-    for line in review.lines.iter().take(LINES_MAX) {
-        let (numbers, remark) = content(line);
+    for line in lines.iter().take(LINES_MAX) {
+        let (numbers, remark) = (&line.fields[..], &line.causes);
         let mark = line.design.rows.iter().find_map(|row| numbers::mark(report, row));
         let sign = mark.as_ref().map_or(' ', |mark| mark.sign);
         let name = format!("{sign} {}", line.design.rows[0].label()).replacen(' ', "\u{a0}", 2);
@@ -49,13 +44,13 @@ fn table<'a>(
             case = &line.case;
             table.extend(case.clone().map(|case| subtitle(&fields, 0, case)));
         }
-        let mut below = subtitle(&fields, 0, remark.to_owned());
+        let mut below = subtitle(&fields, 0, remark.clone());
         below[0].lines[0].style = DIM;
         table.push(fields);
         table.extend((!remark.is_empty()).then_some(below));
     }
     let mut text = write_from(0, &table, screen);
-    if let Some(more @ 1..) = review.lines.len().checked_sub(LINES_MAX) {
+    if let Some(more @ 1..) = lines.len().checked_sub(LINES_MAX) {
         text += &format!("  and {}: see the report\n", plural(more as u64, "more design"));
     }
     text + "\n"
