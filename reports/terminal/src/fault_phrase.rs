@@ -8,7 +8,7 @@ use aftermath_record::words::list;
 /// The most kinds of fault, and the most places, that a phrase names.
 const NAMED_MAX: usize = 3;
 
-/// "with a lost machine at count", or "with a crashed process or a pause anywhere in the job". The
+/// "with a lost machine at count", or "with a partition or a slow link". The
 /// rows have some fault.
 pub(crate) fn of(rows: &[Row]) -> String {
     let tried = design::tried(rows);
@@ -30,7 +30,7 @@ pub(crate) fn of(rows: &[Row]) -> String {
     if tried.is_at_any_machine && tried.is_at_named_place {
         text += " (some at any machine)";
     } else if tried.is_at_any_machine {
-        text += " anywhere in the job";
+        text += " anywhere but at sources and sinks";
     } else if tried.places.len() > NAMED_MAX {
         text += &format!(" at {} places", tried.places.len());
     } else if !tried.places.is_empty() {

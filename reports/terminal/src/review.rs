@@ -62,7 +62,7 @@ impl<'a> Review<'a> {
         designs.sort_by_cached_key(|design| cases.iter().position(|case| *case == design.case()));
         let is_one_kind = design::tried(rows).failures.len() == 1;
         let line = |design: Design<'a>| ReviewLine {
-            case: (cases.len() > 1).then(|| design.case()),
+            case: (cases.len() > 1).then(|| short_name(&design, &cases)),
             fields: vec![
                 Field::text("guarantee", guarantee(&design)),
                 Field::number("lost\u{a0}/\nrepeated", harms(&design, HARMS)),
@@ -104,6 +104,18 @@ impl<'a> Review<'a> {
         let month = self.months.iter().map(|line| named(line, line.fields.clone())).collect();
         ReviewTables { worst: worst.collect(), month, notes: self.notes }
     }
+}
+
+/// "exactly once" for the cases "exactly once, killed" and "exactly once, paused", unless another of
+/// the `names` of designs begins with it too.
+fn short_name(design: &Design, names: &[String]) -> String {
+    let name = design.case();
+    let Some((start, _)) = name.split_once(", ") else { return name };
+    let start_of_all = format!("{start}, ");
+    let is_common =
+        name.contains(" + ") && design.rows.iter().all(|row| row.case.starts_with(&start_of_all));
+    let is_unique = names.iter().filter(|other| other.starts_with(start)).count() == 1;
+    if is_common && is_unique { start.to_owned() } else { name }
 }
 
 fn guarantee(design: &Design) -> Cell {
@@ -209,10 +221,22 @@ fn notes(rows: &[Row]) -> Vec<String> {
         let operators = places.iter().filter_map(|place| place.split('/').next());
         let mut places = distinct(operators.map(str::to_owned));
         places.extend((!standbys.is_empty()).then(|| "standbys".to_owned()));
-        notes.push(format!(
-            "One machine failed at a time: {}. Sources and sinks did not.",
-            list(places)
-        ));
+        notes.push(format!("One machine failed at a time: {}.", list(places)));
+    }
+    if rows.iter().any(Observed::is_lucky) {
+        let why =
+            "A guarantee is no stronger than its strategy claims, even if these runs were lucky.";
+        notes.push(why.to_owned());
+    }
+    let waits_for_coordinator = |row: &Row| {
+        let slowest = row.worst_faults(Quantity::NormalAgain);
+        slowest.is_some_and(|tried| tried.is_at_any_machine && tried.places == ["coordinator"])
+            && !row.tried.places.iter().any(|place| place == "the standby of coordinator")
+    };
+    if rows.iter().any(waits_for_coordinator) {
+        notes.push(
+            "The coordinator has no spare; strategy.coordinators = 2 gives it one.".to_owned(),
+        );
     }
     if rows.iter().any(|row| row.has_rates() && !row.has_month()) {
         let why =
@@ -228,14 +252,13 @@ fn notes(rows: &[Row]) -> Vec<String> {
     };
     if rows.iter().any(is_open) {
         notes.push(
-            "A machine without a spare stays down until its fault ends. Give the fault a `for`, or \
-             the coordinator a spare with strategy.coordinators = 2."
+            "A machine without a spare stays down until its fault ends; give that a `for`."
                 .to_owned(),
         );
     }
     if rows.iter().any(|row| row.has_several_failures() && row.stepping.is_none()) {
         notes.push(
-            "These numbers are for the instants that were tried. `at = { stepped_from = TIME }` \
+            "These times and counts are for the instants that were tried. `at = { stepped_from = TIME }` \
              finds the worst and the mean."
                 .to_owned(),
         );

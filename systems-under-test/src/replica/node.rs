@@ -135,7 +135,7 @@ impl<P: ReplicaProtocol> Node for ReplicaNode<P> {
     }
 
     fn cost(&self, cx: &Cx, channel: ChannelId, item: &Item) -> Nanos {
-        let computes = self.protocol.computes(self.is_primary());
+        let computes = self.protocol.computes(self.is_primary()) || self.protocol.defers_inputs();
         if computes { self.state.task.cost(cx, channel, item) } else { 0 }
     }
 

@@ -52,6 +52,18 @@ fn a_recovery_of_six_seconds_stays_one() {
 }
 
 #[test]
+fn a_task_that_waits_for_a_distant_sink_does_not_replay_for_free() {
+    let parsed = COUNT.replace("from = 'clicks' }", "from = 'parse' }");
+    let slow = "{ slow-link = { between = ['count', 'out'], by = '20ms' }, at = '1s' }";
+    let record = records(&format!(
+        "strategies = ['checkpoint-rollback']
+        pipeline.operators.parse = {{ kind = 'map', from = 'clicks' }}
+        fault = [{slow}, {LOSS}]{parsed}"
+    ));
+    assert!((5_800..6_300).contains(&recovery_ms(&record[0])), "{record:#?}");
+}
+
+#[test]
 fn a_backlog_that_comes_back_counts_beside_packet_loss() {
     // The coordinator restarts the job when it returns, 8 s after its loss.
     let returns = "{ machine-loss = { node = 'coordinator' }, at = '4s', for = '4s' }";

@@ -4,6 +4,8 @@ use super::{BILLING, Dice, MS, records};
 use crate::support::effort::seed_range;
 use crate::support::{Ran, Scratch, aftermath};
 use aftermath_record::record::Status;
+use aftermath_record::summary::Report;
+use aftermath_record::summary::design::Design;
 use serde_json::Value;
 
 fn pick(text: &str, args: &[&str]) -> Ran {
@@ -35,6 +37,28 @@ fn neither_a_rate_nor_another_fault_at_any_machine_keeps_the_loss_at_the_join() 
             pick(&billing("").replace("at = '2.2s' }", changed), &[]).exits(1).unwrapped();
         assert!(printed.contains("at least once, but exactly once is required"), "{printed}");
     }
+}
+
+#[test]
+fn a_fault_that_misses_the_close_of_a_window_does_not_make_a_plain_sink_exactly_once() {
+    let windows = billing("timing.interval = '250ms'")
+        .replace("kind = 'sum'", "kind = 'tumbling-window', window = '2s'")
+        .replace("node = 'pair' }, at = '2.2s'", "node = 'any' }, at = '3s'");
+    let tried = records(&windows);
+    assert!(tried.iter().all(|record| record.counts.duplicates == 0));
+    let rows = Report::of(&tried, &[]).rows;
+    assert_eq!(Design::all(&rows)[0].observed().expect("a guarantee").words(), "at least once");
+    let printed = pick(&windows, &[]).exits(1).unwrapped();
+    assert!(printed.contains("claims only at least once"), "{printed}");
+}
+
+#[test]
+fn cases_with_other_options_are_other_designs() {
+    let text = billing("[[case]]\nmatrix.'strategy.ship_output_log' = ['no', 'once']");
+    assert_eq!(Design::all(&Report::of(&records(&text), &[]).rows).len(), 2);
+    let ran = pick(&text, &["--require", "recovery < 1ms", "--format", "json"]).exits(1);
+    let result: Value = serde_json::from_str(&ran.stdout).expect("one JSON object");
+    assert_eq!(result["candidates"].as_array().map(Vec::len), Some(2));
 }
 
 #[test]

@@ -348,7 +348,7 @@ pub fn describe(scenario: &Scenario, campaign: &Campaign) -> String {
         AnyCase::Service(_) => 0,
     });
     let instants = match (failures.max(), blocks.iter().filter_map(|block| block.strata).max()) {
-        (Some(most @ 1..), _) => format!(", up to {}", plural(most, "failure")),
+        (Some(most @ 2..), _) => format!(", up to {}", plural(most, "failure")),
         (_, Some(most)) => format!(", {} of the fault", plural(most.into(), "instant")),
         (_, None) => String::new(),
     };

@@ -25,7 +25,8 @@ impl Designs {
         let settings: Vec<Sections> = blocks.iter().map(setting).collect();
         let cases = blocks.iter().zip(&settings).map(|(block, setting)| match block.case {
             AnyCase::Strategy(case) if case.draws.is_none() => {
-                Some((case.strategy.clone(), setting))
+                let (options, bug) = (case.fixed_options(), case.config.plant);
+                Some((format!("{} {options:?} {bug:?}", case.strategy), setting))
             }
             _ => None,
         });

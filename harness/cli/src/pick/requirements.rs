@@ -5,6 +5,7 @@ use crate::baseline::{Budget, RunValue};
 use aftermath_core::claims::Claims;
 use aftermath_record::frontier::{Drift, Objection, Observed, is_of_replay};
 use aftermath_record::measure::{Certainty, Extent, Measure, rounded_up, title};
+use aftermath_record::outcome::Delivery;
 use aftermath_record::quantity::{Number, Quantity};
 use aftermath_record::reading::Reading;
 use aftermath_record::record::{Record, Status};
@@ -166,6 +167,13 @@ impl Requirements {
                 let why = row.inconclusive.as_deref().unwrap_or("evidence is missing");
                 return Fit::Undecided(format!("inconclusive: {why}"));
             }
+            Err(Objection::NoGuarantee) if Observed::is_lucky(row) => {
+                miss.reasons.push(self.too_weak("neither loss nor duplicates are ruled out"));
+            }
+            Err(Objection::NotCovered) => {
+                let why = row.not_covered.first().map_or(String::new(), |why| format!(": {why}"));
+                return Fit::Excluded(format!("{}{why}", Objection::NotCovered.words()));
+            }
             Err(Objection::NoGuarantee) => miss.reasons.push(self.too_weak(&row.observed_words())),
             Err(objection) => return Fit::Excluded(objection.words().to_owned()),
             Ok(_) if report.verdict_of(row) == Status::Broken => {
@@ -178,6 +186,10 @@ impl Requirements {
                 let mut forbidden = self.forbidden().iter().copied();
                 if forbidden.clone().any(|quantity| has_any(row, quantity)) {
                     miss.reasons.push(self.too_weak(observed.words()));
+                } else if Observed::is_lucky(row)
+                    && forbidden.clone().any(|it| allows(&observed, it))
+                {
+                    miss.reasons.push(self.too_weak(&format!("claims only {}", observed.words())));
                 }
                 undecided = forbidden.find(|quantity| row[*quantity].n < row.runs).map(unmeasured);
             }
@@ -266,6 +278,13 @@ impl Requirements {
             Some(Claims::ExactlyOnce) => &[Quantity::Lost, Quantity::Duplicates],
         }
     }
+}
+
+/// Whether a guarantee allows losses, or duplicates.
+fn allows(guarantee: &Observed, harm: Quantity) -> bool {
+    let delivery =
+        if harm == Quantity::Lost { Delivery::AtMostOnce } else { Delivery::AtLeastOnce };
+    *guarantee == Observed::Delivery(delivery)
 }
 
 /// Whether a row has losses or duplicates. Inputs that are missing or count twice are such, even if

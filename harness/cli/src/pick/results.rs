@@ -43,12 +43,14 @@ fn result(candidate: &Candidate, is_pick: bool) -> String {
     let text = match &candidate.last().fit {
         Fit::Meets if is_pick => return "confirmed".to_owned(),
         Fit::Meets => "meets the requirements".to_owned(),
-        Fit::Misses(miss) => miss.reasons.join("; "),
+        Fit::Misses(miss) => {
+            let mut reasons = miss.reasons.clone();
+            if let Some(place) = culprit(&candidate.last().row).filter(|_| miss.of_guarantee) {
+                reasons[0] += &format!(" (at {place})");
+            }
+            reasons.join("; ")
+        }
         Fit::Undecided(why) | Fit::Excluded(why) => why.clone(),
-    };
-    let text = match (&candidate.last().fit, culprit(&candidate.last().row)) {
-        (Fit::Misses(miss), Some(place)) if miss.of_guarantee => format!("{text} (at {place})"),
-        _ => text,
     };
     let has_failed_elsewhere = matches!(candidate.elsewhere, Some(Elsewhere::Tried { .. }));
     match (&candidate.late, &candidate.stepped, &candidate.confirmation) {

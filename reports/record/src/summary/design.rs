@@ -29,7 +29,7 @@ pub struct Design<'a> {
 }
 
 /// Sorts cases into designs, and returns the positions of the cases of each. A case is its strategy
-/// and its setting, or `None` if it stands alone.
+/// with its options, and its setting, or `None` if it stands alone.
 pub fn group(cases: &[Option<(String, &Sections)>]) -> Vec<Vec<usize>> {
     let by_key = |members: Vec<usize>, ignored: &[&str]| {
         let mut numbers = BTreeMap::new();
@@ -84,7 +84,7 @@ impl<'a> Design<'a> {
     pub fn all(rows: &'a [Row]) -> Vec<Design<'a>> {
         let case = |row: &'a Row| {
             let is_stream_job = row.history.is_none() && !row.is_of_service();
-            Some((row.strategy.clone(), row.setting.as_ref().filter(|_| is_stream_job)?))
+            Some((row.full_label(), row.setting.as_ref().filter(|_| is_stream_job)?))
         };
         let groups = group(&rows.iter().map(case).collect::<Vec<_>>());
         let design = |members: Vec<usize>| members.into_iter().map(|at| &rows[at]).collect();

@@ -110,7 +110,10 @@ fn rows_with<'a>(delivery: Delivery, designs: &[Design<'a>]) -> Vec<&'a Row> {
         let has_held = row.case_verdict.is_none_or(|verdict| verdict == Status::Held);
         // A swarm draws other faults for each row.
         let is_comparable = is_stream_job && !row.has_drawn_faults;
-        is_comparable && has_held && Observed::of(row) == Ok(Observed::Delivery(delivery))
+        is_comparable
+            && has_held
+            && !Observed::is_lucky(row)
+            && Observed::of(row) == Ok(Observed::Delivery(delivery))
     };
     // Of the rows of a design, the slowest of those with its weakest guarantee stands for it.
     let of_design = |design: &Design<'a>| {

@@ -1,13 +1,14 @@
 //! The guarantee that all runs of a row have shown, or why they show none.
 
 use crate::format::quantity::Quantity;
-use crate::format::record::{Status, ValueClass};
+use crate::format::record::{Guarantee, Status, ValueClass};
 use crate::summary::row::Row;
 use crate::words::INCOMPLETE;
 use crate::words::history::main_guarantees;
 use crate::words::outcome::Delivery;
 
-/// The guarantee that every run of a row showed.
+/// The guarantee that every run of a row showed. That of a stream job is no stronger than its strategy
+/// claims for those runs.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum Observed {
     /// Exactly, at least or at most once, with the right values.
@@ -71,9 +72,29 @@ impl Observed {
                 words += &format!("; allowed: {}", row.observed_words());
             }
             Ok(Observed::History(words))
+        } else if let Some(claimed) = row.claimed.filter(|_| !row.is_of_service()) {
+            // A fault between two closes of a window repeats nothing, and that is luck.
+            let loses = claimed.gap || outcome.delivery == Delivery::AtMostOnce;
+            match (loses, claimed.duplicates || outcome.delivery == Delivery::AtLeastOnce) {
+                (true, true) => Err(Objection::NoGuarantee),
+                (true, false) => Ok(Observed::Delivery(Delivery::AtMostOnce)),
+                (false, true) => Ok(Observed::Delivery(Delivery::AtLeastOnce)),
+                (false, false) => Ok(Observed::Delivery(outcome.delivery)),
+            }
         } else {
             Ok(Observed::Delivery(outcome.delivery))
         }
+    }
+
+    /// Whether the runs of a stream job did less harm than its strategy allows itself.
+    pub fn is_lucky(row: &Row) -> bool {
+        let delivery = row.outcome().delivery;
+        let allows_more = |claimed: Guarantee| {
+            (claimed.gap && matches!(delivery, Delivery::ExactlyOnce | Delivery::AtLeastOnce))
+                || (claimed.duplicates
+                    && matches!(delivery, Delivery::ExactlyOnce | Delivery::AtMostOnce))
+        };
+        row.history.is_none() && !row.is_of_service() && row.claimed.is_some_and(allows_more)
     }
 
     /// Whether this guarantee is at least as strong as `other`.

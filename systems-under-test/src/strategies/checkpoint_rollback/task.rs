@@ -179,6 +179,10 @@ impl ReplicaProtocol for RegionTask {
         }
     }
 
+    fn defers_inputs(&self) -> bool {
+        self.awaits_resume
+    }
+
     fn wakes_operator(&self) -> bool {
         !self.may_have_stopped
     }
