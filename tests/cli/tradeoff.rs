@@ -284,6 +284,7 @@ fn the_scenario_has_the_shapes_of_the_theory_and_the_results_of_the_manual() {
     let result = stdout.split("\n\n").find(|part| part.starts_with("pick: ")).expect("a pick");
     let page = "docs/tradeoffs.md";
     assert!(text_of(page).contains(result), "{page} should show:\n{result}");
+    assert!(!stdout.contains("meets the") && stdout.contains("not confirmed"), "{stdout}");
     let records = read_records(&scratch.path().join("out/records.jsonl")).expect("records");
     assert!(records.iter().all(|record| record.status == Status::Held));
     let rows = Report::of(&records, &[]).rows;

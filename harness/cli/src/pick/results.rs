@@ -42,7 +42,7 @@ pub fn table(ranking: &Ranking, requirements: &Requirements, screen: Screen) -> 
 fn result(candidate: &Candidate, is_pick: bool) -> String {
     let text = match &candidate.last().fit {
         Fit::Meets if is_pick => return "confirmed".to_owned(),
-        Fit::Meets => "meets the requirements".to_owned(),
+        Fit::Meets => "fits so far, not confirmed".to_owned(),
         Fit::Misses(miss) => {
             let mut reasons = miss.reasons.clone();
             if let Some(place) = culprit(&candidate.last().row).filter(|_| miss.of_guarantee) {
@@ -108,7 +108,8 @@ pub fn conclusion(ranking: &Ranking, requirements: &Requirements) -> String {
         }
         lines.extend(pick.stepped.iter().map(|stepped| match stepped {
             Stepped::Tried(trial) => {
-                format!("  {}: {}", worst_instant(trial), shown(trial, requirements))
+                let (instant, seed) = (worst_instant(trial), seed_range(&trial.seeds));
+                format!("  {instant} of {seed}: {}", shown(trial, requirements))
             }
             Stepped::Impossible(why) => format!("  the worst instant was not tried: {why}"),
         }));
