@@ -222,7 +222,16 @@ fn dataflow(report: &Report, overview: &Overview) -> Result<Option<Value>, Rende
         _ => "faults".to_owned(),
     };
     let Some((row, timeline)) = told else { return Ok(None) };
-    let scene = figures::of_dataflow(timeline, &struck(row)).scene;
+    let (mut flow, mut label) = (timeline.dataflow.clone(), struck(row));
+    if row.tried.is_at_any_machine {
+        // The run that was told struck only one of them.
+        for operator in &mut flow.operators {
+            let is_own = |place: &String| place.split('/').next() == Some(&operator.name);
+            (operator.struck, operator.spares) = (row.tried.places.iter().any(is_own), 0);
+        }
+        label += ", one at a time";
+    }
+    let scene = figures::of_dataflow(&flow, &label).scene;
     // Its text stays legible down to three quarters of its size.
     let least_width = scene.width * 3 / 4;
     let is_large = least_width > SKETCH.0 || scene.height * 3 / 4 > SKETCH.1;

@@ -14,7 +14,10 @@ pub fn assert_pictures_are_whole(name: &str, campaign: &Campaign, outcome: &Outc
     add_timelines(&mut report, &campaign.blocks(), campaign.jobs);
     let mut all = figures(&report);
     all.extend(
-        report.timelines.iter().map(|run| of_dataflow(&run.timeline, "a fault with a long name")),
+        report
+            .timelines
+            .iter()
+            .map(|run| of_dataflow(&run.timeline.dataflow, "a fault with a long name")),
     );
     for figure in &all {
         let flaws = figure.flaws();

@@ -41,7 +41,7 @@ use aftermath_record::files::RenderError;
 use aftermath_record::record::RunIdentity;
 use aftermath_record::row::Row;
 use aftermath_record::summary::Report;
-use aftermath_record::timeline::Timeline;
+use aftermath_record::timeline::{Dataflow, Timeline};
 use aftermath_record::words::full_run_name;
 use aftermath_terminal::systems::Systems;
 
@@ -171,8 +171,8 @@ pub fn of_run(run: &RunIdentity, timeline: &Timeline) -> Option<Figure> {
 }
 
 /// The dataflow of a run; `struck` names the fault in two or three words.
-pub fn of_dataflow(timeline: &Timeline, struck: &str) -> Figure {
-    figure("dataflow", 0, dataflow::dataflow(&timeline.dataflow, struck))
+pub fn of_dataflow(flow: &Dataflow, struck: &str) -> Figure {
+    figure("dataflow", 0, dataflow::dataflow(flow, struck))
 }
 
 /// One curve for each timeline, all at the same scale.

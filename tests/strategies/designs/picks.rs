@@ -62,6 +62,19 @@ fn cases_with_other_options_are_other_designs() {
 }
 
 #[test]
+fn the_page_marks_every_operator_that_failed() {
+    let scratch = Scratch::new("design-page");
+    let path = scratch.write("job.toml", billing("").replace("node = 'pair'", "node = 'any'"));
+    aftermath(&["run", &path, "--out", &scratch.at("out")]).exits(0);
+    let page = std::fs::read_to_string(scratch.at("out/report.html")).expect("a page");
+    let (_, sketch) = page.split_once("aria-label=\"Dataflow").expect("a dataflow");
+    let (sketch, _) = sketch.split_once("</svg>").expect("its end");
+    assert_eq!(sketch.matches("<circle").count(), 2, "{sketch}");
+    assert!(sketch.contains("lost machine, one at a time"), "{sketch}");
+    assert!(page.contains("<code>at = { stepped_from = TIME }</code>"));
+}
+
+#[test]
 fn rates_in_several_cases_give_no_month() {
     let cases = "[[case]]\nmatrix.'fault.0.per_month' = [1, 2]";
     let ran = pick(&billing(cases), &["--require", "monthly.downtime < 1s"]);
