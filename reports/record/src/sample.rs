@@ -73,6 +73,8 @@ pub fn record(scenario: &str, case: &str, strategy: &str, seed: u64) -> Record {
         checkpoint_ns: None,
         dedup_bytes: None,
         source_lag: None,
+        failed_machine: None,
+        monthly: None,
         tuples_needed: None,
         rows_left_out: 0,
         warnings: Vec::new(),
@@ -601,6 +603,8 @@ pub fn point(case: &str, strategy: &str, recovery_ms: u64, percent: u64) -> Reco
     let mut record = record("s", case, strategy, recovery_ms);
     record.faults.push(crash(300, Some(recovery_ms)));
     record.overhead.bytes_per_hop_ppm = percent * 10_000;
+    // Cases with the same setting would be one design.
+    record.setting.insert("strategy".to_owned(), vec![format!("variant = {case:?}")]);
     record
 }
 

@@ -366,7 +366,7 @@ mod tests {
         assert_eq!(columns, 2);
         assert_eq!(
             told,
-            "With a crashed process, three of four strategies delivered every output: at least \
+            "With a crashed process at count, three of four strategies delivered every output: at least \
              once (appends), exactly once (drops)."
         );
         assert_eq!(worst.as_deref(), Some("strategy-0: of 800 outputs, 7 lost."));
@@ -377,12 +377,12 @@ mod tests {
         let one = &records(2)[1..2];
         assert_eq!(
             said(one).1,
-            "With a crashed process, strategy-1 delivered every output at least once."
+            "With a crashed process at count, strategy-1 delivered every output at least once."
         );
         let two = &records(2)[..2];
         assert_eq!(
             said(two).1,
-            "With a crashed process, strategy-0 lost outputs; strategy-1 delivered every output at \
+            "With a crashed process at count, strategy-0 lost outputs; strategy-1 delivered every output at \
              least once."
         );
     }
@@ -411,7 +411,8 @@ mod tests {
             record.faults.push(sample::crash(300, Some(400)));
             record.counts.duplicates = u64::from(record.run.case != "exact");
         }
-        let opening = "With a crashed process, exact delivered every output exactly once; ";
+        let opening =
+            "With a crashed process at count, exact delivered every output exactly once; ";
         assert!(said(&records).1.starts_with(&format!("{opening}three of four cases")));
         records[0].counts.lost = 1;
         records[1].counts.wrong = 1;
@@ -425,7 +426,7 @@ mod tests {
         records[..2].iter_mut().for_each(|record| record.counts.wrong = 1);
         assert_eq!(
             said(&records).1,
-            "With a crashed process, both strategies had an outcome that depends on the case: at \
+            "With a crashed process at count, both strategies had an outcome that depends on the case: at \
              least once, wrong values (appends); exactly once (drops)."
         );
     }

@@ -35,6 +35,7 @@ fn full() -> Vec<Record> {
     record.faults[0].rate = Some(Rate { configured_ppm: 1, of: 1, changed: 1, overtaken: 1 });
     record.faults[0].recovery.iter_mut().for_each(|recovery| {
         recovery.late = Some(true);
+        recovery.is_of_nuisance = true;
         recovery.running_again = Some(Time::Ns(1));
         recovery.disruption = Some(crate::format::record::Disruption::NONE);
     });
@@ -77,6 +78,7 @@ fn full() -> Vec<Record> {
         scale: Some(2),
         time_error_ppm: Some(1),
         latency_rise_ns: Some(1),
+        nuisances: Some(Default::default()),
         input_too_short: true,
         timeout_in_reach: Some(TimeoutInReach { age_ns: 1, timeout_ns: 1 }),
     };
@@ -91,6 +93,15 @@ fn full() -> Vec<Record> {
     record.planned_stop =
         Some(crate::format::record::PlannedStop { at_ns: 1, running_again: time, disruption });
     record.source_lag = Some(crate::format::record::SourceLag { peak: time, peak_backlog: 1 });
+    record.failed_machine = Some("count".into());
+    record.monthly = Some(crate::format::monthly::Monthly {
+        downtime: time,
+        paused_ns: 1,
+        lost: 1,
+        duplicates: 1,
+        inputs_missing: Some(1),
+        inputs_repeated: Some(1),
+    });
     record.tuples_needed = Some(1);
     record.checkpoint_ns = Some(1);
     record.dedup_bytes = Some(1);
@@ -108,6 +119,7 @@ fn full() -> Vec<Record> {
     record.counts.inputs = Some(InputCounts {
         is_partial: true,
         depends_on_time: true,
+        lost_outputs: 1,
         guarantee: Some(record.observed),
         ..InputCounts::default()
     });

@@ -56,7 +56,7 @@ fn two_sinks_share_the_line_of_a_strategy() {
     assert_eq!(
         lines(&text(&two_sinks())),
         [
-            "s: 8 runs with a crashed process, 800 outputs each",
+            "s: 8 runs with a crashed process at count, 800 outputs each",
             "",
             "lost duplicates wrong downtime recovery overhead",
             "a 7 0 0 310 ms 400 ms 0 %",
@@ -161,7 +161,10 @@ fn the_headline_of_rows_with_one_outcome_says_how_they_differ() {
     records[1].overhead.bytes_per_hop_ppm = 100_000;
     records[1].faults[0] = sample::crash(300, Some(2_000));
     let (first, second) = headline::headline(&Report::of(&records, &[]).rows);
-    assert_eq!(first, "With a crashed process, the mean recovery time ranges from 400 ms to 2 s.");
+    assert_eq!(
+        first,
+        "With a crashed process at count, the mean recovery time ranges from 400 ms to 2 s."
+    );
     assert_eq!(
         second.unwrap(),
         "It is lowest for often and highest for seldom, and the network overhead is between 10 % \
@@ -183,7 +186,7 @@ fn a_range_in_the_headline_names_the_row_that_it_leaves_out() {
     let (first, second) = headline::headline(&Report::of(&records, &[]).rows);
     assert_eq!(
         first,
-        "With a crashed process, the mean recovery time ranges from 500 ms to 2.5 s, except for \
+        "With a crashed process at count, the mean recovery time ranges from 500 ms to 2.5 s, except for \
          amnesia."
     );
     assert!(second.unwrap().contains("Ten of eleven configurations delivered every output"));
@@ -304,7 +307,7 @@ fn only_values_that_the_inputs_do_not_explain_are_wrong() {
     assert_eq!(
         headline::sentences(&Report::of(&records, &[]).rows),
         [
-            "With a crashed process, a lost inputs and counted others twice.",
+            "With a crashed process at count, a lost inputs and counted others twice.",
             "a: 500 inputs missing and 3 inputs counted twice."
         ]
     );
