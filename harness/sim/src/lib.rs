@@ -66,10 +66,12 @@ pub use scenario::{
 pub mod record {
     pub use aftermath_record::application::{Application, Cost, Output};
     pub use aftermath_record::conditions::{
-        Checkpoints, Conditions, HeldBack, Loss, Overload, Reader, Restarts, TimeoutInReach,
+        Checkpoints, Conditions, HeldBack, Loss, NuisanceCost, Overload, Reader, Restarts,
+        TimeoutInReach,
     };
     pub use aftermath_record::evidence::Unproven;
     pub use aftermath_record::format::coverage::{Covered, RunCoverage};
+    pub use aftermath_record::format::monthly::Monthly;
     pub use aftermath_record::format::step::{Step, Stepping};
     pub use aftermath_record::grounds::{Grounds, Property, Violation};
     pub use aftermath_record::history::{
