@@ -23,8 +23,8 @@ fn no_limit_is_confirmed_for_a_replay_that_grows_with_uptime() {
     let result = pick(YOUNG, "recovery < 3s", 0);
     assert_eq!(result["pick"]["strategy"], "passive-standby", "{result:#}");
     assert_eq!(result["candidates"][0]["first"]["reasons"][0], "recovery time grows with uptime");
-    // The fault then comes at 15 s of 20 s at the latest.
-    assert_eq!(result["pick"]["late"]["delay_ns"], 10_000_000_000_u64);
+    // The fault is stepped from 3 s to 4 s, and then comes at 15 s of 20 s at the latest.
+    assert_eq!(result["pick"]["late"]["delay_ns"], 11_000_000_000_u64);
 }
 
 #[test]

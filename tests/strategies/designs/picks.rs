@@ -52,6 +52,32 @@ fn a_fault_that_misses_the_close_of_a_window_does_not_make_a_plain_sink_exactly_
     assert!(printed.contains("claims only at least once"), "{printed}");
 }
 
+/// Each operator checkpoints on its own, so the worst recovery is 4.4 s on seed 2 and 4.8 s on others.
+#[test]
+#[ignore = "gate"]
+fn a_limit_that_only_some_offsets_of_checkpoints_meet_is_not_confirmed() {
+    let job = "seeds = '1..2'
+        strategies = ['passive-standby']
+        input = { generated = { tuples = 6000, keys = 50 }, rate_per_s = 200 }
+        source.watermark_every = '100ms'
+        sink = { kind = 'transactional', reads = 'every-write' }
+        timing.interval = '3s'
+        fault = [{ machine-loss = { node = 'match' }, at = '10s', for = '1s' }]
+        [pipeline]
+        capacity_per_s = { match = 600, counts = 600 }
+        [pipeline.operators]
+        impressions = { kind = 'source' }
+        clicks = { kind = 'source' }
+        match = { kind = 'join', from = ['impressions', 'clicks'], window = '500ms' }
+        counts = { kind = 'tumbling-window', from = 'match', window = '1s' }
+        billing = { kind = 'sink', from = 'counts' }";
+    let printed = pick(job, &["--require", "recovery < 4.6s"]).exits(1).unwrapped();
+    assert!(printed.contains("seeds 2 to 9"), "{printed}");
+    // No run misses this limit, but a further seed easily could.
+    let printed = pick(job, &["--require", "recovery < 4.9s"]).exits(3).unwrapped();
+    assert!(printed.contains("the worst case differs between seeds"), "{printed}");
+}
+
 #[test]
 fn cases_with_other_options_are_other_designs() {
     let text = billing("[[case]]\nmatrix.'strategy.ship_output_log' = ['no', 'once']");

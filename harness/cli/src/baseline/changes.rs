@@ -164,7 +164,10 @@ fn by_account(row: &Row, at: usize, observed: &str) -> Option<String> {
         Value::Number(number) => number.exact(),
         _ => None,
     };
-    let observed = read_guarantee(observed).filter(|_| count(Quantity::Unexplained) == Some(0))?;
+    if count(Quantity::Unexplained) != Some(0) {
+        return None;
+    }
+    let observed = read_guarantee(observed)?;
     let is_missing = count(Quantity::InputsMissing)? > 0;
     let is_repeated = count(Quantity::InputsRepeated)? > 0;
     Some(guarantee(&Guarantee {

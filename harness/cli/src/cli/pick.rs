@@ -10,8 +10,8 @@ use super::selection::{NO_CASE, describe, keep_cases, known, load, require_match
 use super::{engines, interrupt, progress};
 use crate::pick::results::{conclusion, json, table};
 use crate::pick::{
-    Designs, Ranking, Requirements, delay_faults, is_application, spread_faults, step_fault,
-    untried_machines,
+    Designs, Ranking, Requirements, Unstepped, delay_faults, is_application, seeds_to_step,
+    spread_faults, step_fault, untried_machines,
 };
 use aftermath_core::Registry;
 use aftermath_record::files::records_jsonl;
@@ -105,14 +105,26 @@ pub fn pick(args: &PickArgs, registry: &Registry) -> Result<Exit, UsageError> {
             let (only, has_moved) = at_each_machine(&fresh.row);
             let untried = untried_machines(&only);
             Ok(has_moved?.then(|| (run_only(only, fresh.seeds.clone()), untried)))
-        }) || ranking.fails_stepped(&requirements, |row, seeds| {
-            let (mut only, _) = at_each_machine(row);
-            step_fault(&mut only, row)?;
-            Ok(run_only(only, seeds))
+        }) || ranking.fails_stepped(&requirements, |fresh| {
+            let (mut only, _) = at_each_machine(&fresh.row);
+            let count = if requirements.has_limit_on_fault() { seeds_to_step(&only) } else { 1 };
+            let seeds = fresh.seeds.start..fresh.seeds.start.saturating_add(count);
+            match step_fault(&mut only, &fresh.row) {
+                Err(Unstepped::Needless) if seeds.end > fresh.seeds.end => {}
+                stepped => stepped?,
+            }
+            Ok((run_only(only, seeds.clone()), seeds))
         }) || ranking.fails_late(&requirements, |fresh| {
             let (mut only, _) = at_each_machine(&fresh.row);
+            let mut stepped = only.clone();
+            if step_fault(&mut stepped, &fresh.row).is_ok()
+                && let Ok(delay_ns) = delay_faults(&mut stepped, &fresh.row)
+            {
+                let seeds = fresh.seeds.start..fresh.seeds.start + 1;
+                return Ok((delay_ns, run_only(stepped, seeds.clone()), seeds));
+            }
             let delay_ns = delay_faults(&mut only, &fresh.row)?;
-            Ok((delay_ns, run_only(only, fresh.seeds.clone())))
+            Ok((delay_ns, run_only(only, fresh.seeds.clone()), fresh.seeds.clone()))
         });
         if !has_failed {
             break;

@@ -11,7 +11,7 @@ mod requirements;
 pub mod results;
 
 pub use aftermath_runner::explore::harder_faults::{
-    Unstepped, delay_faults, spread_faults, step_fault, untried_machines,
+    Unstepped, delay_faults, seeds_to_step, spread_faults, step_fault, untried_machines,
 };
 pub use designs::Designs;
 pub use measurable::{is_application, why_unmeasurable};
@@ -58,14 +58,14 @@ pub enum Elsewhere {
     Impossible(&'static str),
 }
 
-/// The first seed of a confirmation again, with the fault stepped through a cycle of the job.
+/// Seeds from the first of a confirmation on, with the fault stepped through a cycle of the job.
 pub enum Stepped {
     Tried(Box<Trial>),
     /// The fault cannot be stepped; the text says why.
     Impossible(String),
 }
 
-/// The seeds of a confirmation again, with the faults late in the stream.
+/// A confirmation again, with the faults late in the stream. They are stepped if there is room.
 pub enum Late {
     Tried {
         /// The time by which every fault came later, ns.
@@ -90,6 +90,9 @@ impl Candidate {
     /// The range of a quantity in the first trial, or in a harder one if that found a worse run.
     pub fn extent(&self, quantity: Quantity) -> Option<Extent> {
         let mut worst = Extent::of(&self.first.row, quantity)?;
+        if !depends_on_fault(quantity) {
+            return Some(worst);
+        }
         let mut harder = Vec::new();
         if let Some(Elsewhere::Tried { trial, .. }) = &self.elsewhere {
             harder.extend(Extent::of(&trial.row, quantity));
@@ -97,7 +100,7 @@ impl Candidate {
         if let Some(Stepped::Tried(trial)) = &self.stepped {
             harder.extend(Extent::of(&trial.row, quantity));
         }
-        for extent in harder.into_iter().filter(|_| depends_on_fault(quantity)) {
+        for extent in harder {
             if extent.cost() > worst.cost() {
                 worst = extent;
             }
@@ -243,28 +246,29 @@ impl Ranking {
         cheapest.is_some_and(|cheapest| cheapest.name() == *name)
     }
 
-    /// Tries the confirmed candidate at the worst instant for its fault. `run` steps the fault of a
-    /// row with these seeds. Returns whether the candidate has failed or is no longer the cheapest,
+    /// Tries the confirmed candidate at the worst instant for its fault. `run` repeats a trial in
+    /// that way, and returns the runs with their seeds. Returns whether the candidate has failed or is no longer the cheapest,
     /// so that the next one must be confirmed.
     pub fn fails_stepped(
         &mut self,
         requirements: &Requirements,
-        run: impl FnOnce(&Row, Range<u64>) -> Result<Outcome, Unstepped>,
+        run: impl FnOnce(&Trial) -> Result<(Outcome, Range<u64>), Unstepped>,
     ) -> bool {
         let confirmed = self.candidates.iter_mut().find(|candidate| candidate.is_confirmed());
         let Some(candidate) = confirmed.filter(|candidate| candidate.stepped.is_none()) else {
             return false;
         };
         let name = candidate.name();
-        let Trial { row, seeds, .. } = candidate.last();
-        let seeds = seeds.start..seeds.start + 1;
+        let fresh = candidate.last();
         let tried = |trial| Some(Stepped::Tried(Box::new(trial)));
-        candidate.stepped = match run(row, seeds.clone()) {
-            Ok(outcome) => tried(Trial::again(requirements, row, seeds, &outcome)),
+        candidate.stepped = match run(fresh) {
+            Ok((outcome, seeds)) => tried(Trial::again(requirements, &fresh.row, seeds, &outcome)),
             Err(Unstepped::Needless) => None,
-            Err(Unstepped::TooShort(why)) if requirements.limits_fault() => {
-                tried(Trial { row: row.clone(), seeds, fit: Fit::Undecided(why) })
-            }
+            Err(Unstepped::TooShort(why)) if requirements.limits_fault() => tried(Trial {
+                row: fresh.row.clone(),
+                seeds: fresh.seeds.clone(),
+                fit: Fit::Undecided(why),
+            }),
             Err(Unstepped::TooShort(why)) => Some(Stepped::Impossible(why)),
             Err(Unstepped::Impossible(why)) => Some(Stepped::Impossible(why.to_owned())),
         };
@@ -272,24 +276,25 @@ impl Ranking {
     }
 
     /// Tries the confirmed candidate with late faults, if a limit is on its recovery. `run` repeats a
-    /// trial in that way, and returns the delay with the runs, or why there is none. Returns whether
+    /// trial in that way, and returns the delay with the runs and their seeds, or why there is none. Returns whether
     /// the candidate has failed, so that the next one must be confirmed.
     pub fn fails_late(
         &mut self,
         requirements: &Requirements,
-        run: impl FnOnce(&Trial) -> Result<(u64, Outcome), &'static str>,
+        run: impl FnOnce(&Trial) -> Result<(u64, Outcome, Range<u64>), &'static str>,
     ) -> bool {
-        let confirmed = self.candidates.iter_mut().find(|candidate| candidate.is_confirmed());
-        let Some(candidate) = confirmed.filter(|_| requirements.limits_recovery()) else {
+        if !requirements.limits_recovery() {
             return false;
-        };
+        }
+        let confirmed = self.candidates.iter_mut().find(|candidate| candidate.is_confirmed());
+        let Some(candidate) = confirmed else { return false };
         let fresh = match (&candidate.elsewhere, &candidate.confirmation) {
             (Some(Elsewhere::Tried { trial, .. }), _) => trial,
             (_, Some(fresh)) => fresh,
             (_, None) => return false,
         };
-        let late = run(fresh).map_or_else(Late::Impossible, |(delay_ns, outcome)| {
-            let trial = Trial::again(requirements, &fresh.row, fresh.seeds.clone(), &outcome);
+        let late = run(fresh).map_or_else(Late::Impossible, |(delay_ns, outcome, seeds)| {
+            let trial = Trial::again(requirements, &fresh.row, seeds, &outcome);
             Late::Tried { delay_ns, trial: Box::new(trial) }
         });
         candidate.late = Some(late);

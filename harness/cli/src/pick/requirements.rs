@@ -12,6 +12,7 @@ use aftermath_record::record::{Record, Status};
 use aftermath_record::summary::{Report, Row, noise};
 use aftermath_record::words;
 use aftermath_runner::explore::campaign::Block;
+use std::collections::BTreeMap;
 
 pub struct Requirements {
     /// `None`: whatever the workload of a history claims.
@@ -132,6 +133,11 @@ impl Requirements {
         self.limits.iter().any(|(quantity, _)| is_of_recovery(*quantity))
     }
 
+    /// Whether a limit depends on the fault.
+    pub fn has_limit_on_fault(&self) -> bool {
+        self.limits.iter().any(|(quantity, _)| depends_on_fault(*quantity))
+    }
+
     /// Whether a limit or the cost depends on the fault.
     pub fn limits_fault(&self) -> bool {
         self.quantities().into_iter().any(depends_on_fault)
@@ -238,6 +244,11 @@ impl Requirements {
                         miss.excess = miss.excess.max(excess);
                     } else if certainty == Certainty::LowerBound {
                         undecided = Some(unmeasured(*quantity));
+                    } else if row.stepping.is_some() && is_within_reach_of_seeds(budget, &numbers) {
+                        undecided = Some(format!(
+                            "too close to {} to tell, because the worst case differs between seeds",
+                            budget.text
+                        ));
                     }
                 }
             }
@@ -323,6 +334,27 @@ fn is_within_noise(budget: &Budget, values: &[RunValue]) -> bool {
         budget.excess(&Vec::from_iter(values.iter().map(changed))).is_none()
     };
     is_met(u64::saturating_sub) != is_met(u64::saturating_add)
+}
+
+/// Whether a further seed may well miss a limit: one whose worst run exceeds that of all these seeds
+/// by as much as that exceeds the worst run of the median seed.
+fn is_within_reach_of_seeds(budget: &Budget, values: &[RunValue]) -> bool {
+    let mut of_seeds = BTreeMap::<u64, u64>::new();
+    for value in values {
+        let worst = of_seeds.entry(value.run.0).or_default();
+        *worst = value.number.at_least().max(*worst);
+    }
+    let mut worsts = Vec::from_iter(of_seeds.into_values());
+    worsts.sort_unstable();
+    let Some(highest) = worsts.last().copied() else { return false };
+    let further = highest.saturating_add(highest - worsts[worsts.len() / 2]);
+    let raised = |value: &RunValue| match value.number {
+        Number::Exactly(it) if it == highest => {
+            RunValue { number: Number::Exactly(further), ..*value }
+        }
+        _ => *value,
+    };
+    budget.excess(&Vec::from_iter(values.iter().map(raised))).is_some()
 }
 
 /// The same values, with each lower bound taken for the value itself.

@@ -66,8 +66,9 @@ impl<'a> FailuresSubject<'a> {
         let is_stepped =
             matches!(self.case.config.faults[failure.fault].at, FaultAt::Stepped { .. });
         // Steps try the instances themselves.
-        if let Some(target) =
-            failure.target.as_mut().filter(|_| failure.instances > 1 && !is_stepped)
+        if failure.instances > 1
+            && !is_stepped
+            && let Some(target) = &mut failure.target
         {
             target.instance = self.busiest_instance(&target.operator, id.seed);
         }

@@ -79,7 +79,10 @@ impl RunConfig {
     /// The failures in the order of their runs; none if all faults are in every run.
     pub fn failures(&self) -> Vec<Failure> {
         let mut failures = Vec::new();
-        for (number, fault) in self.faults.iter().enumerate().filter(|_| self.failure.is_none()) {
+        if self.failure.is_some() {
+            return failures;
+        }
+        for (number, fault) in self.faults.iter().enumerate() {
             let failure = |target: Option<Target>, instances| Failure {
                 fault: number,
                 may_be_idle: target.is_some(),
@@ -106,7 +109,9 @@ impl RunConfig {
             let per_month =
                 (number == failure.fault).then(|| fault.per_month.unwrap_or(0.0.into()));
             let mut fault = FaultConfig { per_month, ..fault.clone() };
-            if let Some(target) = failure.target.as_ref().filter(|_| number == failure.fault) {
+            if number == failure.fault
+                && let Some(target) = &failure.target
+            {
                 fault.place = FaultPlace::nodes(vec![target.clone()]);
                 if let FaultAt::Stepped { any_instance, .. } = &mut fault.at {
                     *any_instance = Some(failure.instances > 1);

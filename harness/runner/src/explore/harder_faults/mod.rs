@@ -8,7 +8,7 @@ mod worst_instant;
 
 pub use late::delay_faults;
 pub use other_machines::{spread_faults, untried_machines};
-pub use worst_instant::Unstepped;
+pub use worst_instant::{Unstepped, seeds_to_step};
 
 use aftermath_record::summary::Row;
 use aftermath_scenario::config::Scenario;

@@ -19,6 +19,24 @@ pub enum Unstepped {
     TooShort(String),
 }
 
+/// The seeds that show how much the worst case depends on the offsets that a seed draws.
+const SEEDS_OF_OFFSETS: u64 = 8;
+
+/// The seeds on which the faults of a scenario must be stepped to find their worst cost. Steps move
+/// one checkpoint against one window. Each seed draws the offsets of all others.
+pub fn seeds_to_step(scenario: &Scenario) -> u64 {
+    let draws_offsets = |config: &RunConfig| {
+        let has_own_clock = |operator: &&String| {
+            let (strategy, options) = config.strategy_of(operator);
+            !(strategy.build)(options).built_in().is_coordinated()
+        };
+        let clocks = config.protect.iter().filter(has_own_clock).count();
+        config.cluster.timing.phases.checkpoint.is_none()
+            && (clocks > 1 || !config.window_closes().is_empty())
+    };
+    if scenario.cases.iter().any(|case| draws_offsets(&case.config)) { SEEDS_OF_OFFSETS } else { 1 }
+}
+
 /// Steps the faults of a scenario that has one design, whose runs so far are `row`. Expectations are
 /// removed, because they are about the faults as they were written.
 ///

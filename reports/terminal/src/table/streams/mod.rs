@@ -209,8 +209,10 @@ fn notes(rows: &[Row], colour: bool) -> String {
 
 /// The command for the longest downtime, if the table shows worst cases.
 fn worst_run(rows: &[Row], colour: bool) -> String {
-    let is_wanted = rows.iter().any(|row| WorstRun::of(row).is_some());
-    let runs = rows.iter().filter_map(WorstRun::longest).filter(|_| is_wanted);
+    if rows.iter().all(|row| WorstRun::of(row).is_none()) {
+        return String::new();
+    }
+    let runs = rows.iter().filter_map(WorstRun::longest);
     let Some(run) = runs.max_by(|a, b| a.downtime.worst.total_cmp(&b.downtime.worst)) else {
         return String::new();
     };
