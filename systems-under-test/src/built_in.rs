@@ -13,6 +13,12 @@ pub trait BuiltIn {
         false
     }
 
+    /// Whether a task with several channels cuts its checkpoint at the last of their barriers, so
+    /// that its sources must send some.
+    fn awaits_source_barriers(&self) -> bool {
+        false
+    }
+
     /// How many machines can coordinate a region.
     fn coordinators(&self) -> u16 {
         1

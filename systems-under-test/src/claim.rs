@@ -127,10 +127,17 @@ pub enum Answer {
 pub(crate) const MAY_RECOMPUTE: &str = "a nondeterministic operator may recompute other values";
 
 impl Answer {
-    /// The answer of a strategy that replays all unsaved inputs of a nondeterministic operator. It
-    /// claims nothing about outputs. But after a single crash no input may be missing, unless a
-    /// receiver deduplicates, and so takes new outputs for old ones.
+    /// The answer of a strategy that replays all unsaved inputs of a nondeterministic operator. If the
+    /// operator declares its aggregates, inputs around the failure may count twice. After a single
+    /// crash none may be missing, unless a receiver deduplicates, and so takes new outputs for old
+    /// ones. Behind any other operator, the failure is not covered.
     pub const RECOMPUTES: Answer = Answer::NotCovered(MAY_RECOMPUTE);
+
+    /// As [`Answer::RECOMPUTES`], but a successor has other results than those that were sent, so
+    /// inputs around the failure may also be missing.
+    #[doc(hidden)]
+    pub const DIVERGES: Answer =
+        Answer::NotCovered("the replicas of a nondeterministic operator diverge");
 
     /// The combined answer for two faults, or for two operators that one fault affects. The result
     /// is *not covered* if either answer is.

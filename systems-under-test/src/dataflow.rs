@@ -1,8 +1,9 @@
 //! The description of a dataflow: named operators, each with its kind, its options and its inputs.
 //! Built-in pipelines and the `[pipeline.operators]` table of a scenario are both such a [`Graph`].
 
-use crate::kinds::{Inputs, OperatorKind, Role};
+use crate::kinds::{Inputs, OperatorKind, Role, window_result};
 use crate::operator::{Operator, Span};
+use crate::operators::{InOrder, WindowResult};
 use crate::options::Options;
 use std::collections::BTreeMap;
 
@@ -42,13 +43,16 @@ pub struct OperatorSpec {
     pub options: Options,
     /// The operators that it reads, each with the partitioning of that edge.
     pub inputs: Vec<(&'static str, Partitioning)>,
+    /// Whether it merges its channels in event-time order although its kind does not, because some
+    /// outputs would otherwise depend on which channel is faster.
+    pub merges: bool,
 }
 
 impl OperatorSpec {
     /// An operator with default options and no inputs.
     pub fn new(name: &'static str, kind: OperatorKind) -> OperatorSpec {
         let options = Options::resolve(kind.options, &BTreeMap::new());
-        OperatorSpec { name, kind, options, inputs: Vec::new() }
+        OperatorSpec { name, kind, options, inputs: Vec::new(), merges: false }
     }
 
     /// Sets an option.
@@ -76,7 +80,37 @@ impl OperatorSpec {
     /// inputs, or closes windows.
     pub fn holds_outputs(&self, operator: &dyn Operator) -> bool {
         let waits = operator.fans_out() || self.inputs.len() > 1;
-        self.kind.inputs != Inputs::AsTheyArrive || (waits && operator.span() != Span::Stateless)
+        self.merges
+            || self.kind.inputs != Inputs::AsTheyArrive
+            || (waits && operator.span() != Span::Stateless)
+    }
+
+    /// Whether the end of the input may cause outputs of `operator`, which this describes.
+    pub fn flushes(&self, operator: &dyn Operator) -> bool {
+        self.kind.inputs == Inputs::AsTheyArrive
+            && operator.fans_out()
+            && operator.span() != Span::Stateless
+    }
+
+    /// Whether the operator waits for watermarks.
+    pub fn reads_watermarks(&self) -> bool {
+        self.merges || self.kind.reads_watermarks
+    }
+
+    /// Whether the operator is a built-in window whose results are pairs.
+    pub fn is_window_of_pairs(&self) -> bool {
+        self.kind.emits_records && window_result(&self.options) != WindowResult::CountAndSum
+    }
+
+    /// Whether the operator's outputs are records that no key-value operator can read.
+    pub fn emits_records(&self) -> bool {
+        self.kind.emits_records && !self.is_window_of_pairs()
+    }
+
+    /// Whether no value of an input decides whether it has an output, or with which key.
+    pub fn keeps_every_tuple(&self) -> bool {
+        let rekeys_by_value = self.kind.name == "rekey" && self.options.choice("by") == "value";
+        self.kind.keeps_every_tuple && !rekeys_by_value
     }
 
     /// The partitioning of inputs for which a scenario names none.
@@ -92,6 +126,9 @@ impl OperatorSpec {
     pub fn build(&self) -> VertexRole {
         match self.kind.role {
             Role::Source => VertexRole::Source,
+            Role::Task(build) if self.merges => {
+                VertexRole::Task(Box::new(InOrder::new(build(&self.options))))
+            }
             Role::Task(build) => VertexRole::Task(build(&self.options)),
             Role::Sink => VertexRole::Sink,
         }
@@ -114,9 +151,31 @@ impl Graph {
         self.operators.iter().filter(|spec| spec.is_task()).map(|spec| spec.name)
     }
 
+    /// The names of the sinks.
+    pub fn sinks(&self) -> impl Iterator<Item = &'static str> + Clone + '_ {
+        let sinks = self.operators.iter().filter(|spec| matches!(spec.kind.role, Role::Sink));
+        sinks.map(|spec| spec.name)
+    }
+
     /// The operator with this name.
     pub fn find(&self, name: &str) -> Option<&OperatorSpec> {
         self.operators.iter().find(|spec| spec.name == name)
+    }
+
+    /// Whether the operator `to` is `from` or downstream of it.
+    pub fn leads_to(&self, from: &str, to: &str) -> bool {
+        let mut reached = vec![from];
+        for spec in &self.operators {
+            let reads = spec.inputs.iter().any(|(sender, _)| reached.contains(sender));
+            reached.extend(reads.then_some(spec.name));
+        }
+        reached.contains(&to)
+    }
+
+    /// Whether the outputs of an operator stem from a window whose results are pairs.
+    pub fn is_behind_window(&self, name: &str) -> bool {
+        let mut windows = self.operators.iter().filter(|spec| spec.is_window_of_pairs());
+        windows.any(|window| self.leads_to(window.name, name))
     }
 
     /// Whether some operator reads the operator `name`.
@@ -130,7 +189,7 @@ impl Graph {
         self.operators.iter().any(|spec| {
             let reads = spec.inputs.iter().any(|(from, _)| reached.contains(from));
             reached.extend(reads.then_some(spec.name));
-            (reads || spec.name == name) && spec.kind.reads_watermarks
+            (reads || spec.name == name) && spec.reads_watermarks()
         })
     }
 

@@ -16,6 +16,8 @@ pub struct EventClock {
     pub lag_max: Nanos,
     /// Whether some input arrives after a later one.
     pub is_reordered: bool,
+    /// For how long a window has no watermark after a restore, ns; 0 if it keeps it.
+    pub blind_ns: Nanos,
 }
 
 impl EventClock {

@@ -3,8 +3,8 @@
 
 use crate::operator::Operator;
 use crate::operators::{
-    Filter, HoppingWindow, Map, Predicate, Running, RunningKind, SessionWindow, SlidingWindow,
-    TimeoutWindow, TumblingWindow, Union, WindowedJoin,
+    Filter, HoppingWindow, Map, Predicate, Rekey, Running, RunningKind, SessionWindow,
+    SlidingWindow, TimeoutWindow, TumblingWindow, Union, WindowResult, WindowedJoin,
 };
 use crate::options::{OptionDoc, OptionKind, Options};
 use crate::protocol::Nanos;
@@ -23,7 +23,7 @@ pub enum Role {
 /// How many inputs a kind reads, and how it combines them.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Inputs {
-    /// Tuples are processed as they arrive, so an operator with state reads one input only.
+    /// Tuples are processed as they arrive, unless the graph needs them in order.
     AsTheyArrive,
     /// Any number of inputs, merged in event-time order.
     Merged,
@@ -59,7 +59,7 @@ pub struct OperatorKind {
     /// Whether the operator drops every tuple that is not a key-value pair.
     #[doc(hidden)]
     pub reads_pairs: bool,
-    /// Whether the outputs are records, and not pairs.
+    /// Whether the outputs are records, unless the option `result` asks for pairs.
     #[doc(hidden)]
     pub emits_records: bool,
     /// Whether no value of an input decides whether it has an output.
@@ -129,6 +129,7 @@ pub const ALL: &[OperatorKind] = &[
     SOURCE,
     MAP,
     FILTER,
+    REKEY,
     COUNT,
     SUM,
     SLIDING_WINDOW,
@@ -206,6 +207,28 @@ fn filter(options: &Options) -> Box<dyn Operator> {
     }))
 }
 
+const REKEY: OperatorKind =
+    OperatorKind::new("rekey", "stateless: gives each tuple a new key", |options| {
+        let by_value = options.choice("by") == "value";
+        Box::new(Rekey::new(options.number("keys") as u32, by_value))
+    })
+    .with_options(&[
+        OptionDoc {
+            name: "keys",
+            kind: OptionKind::Number(1, 1_000_000_000),
+            default: "10",
+            doc: "The number of new keys.",
+        },
+        OptionDoc {
+            name: "by",
+            kind: OptionKind::Choice(&["key", "value"]),
+            default: "key",
+            doc: "Whether the new key is the remainder of the old key, or of the value.",
+        },
+    ])
+    .keeping_every_tuple()
+    .of_pairs();
+
 pub(crate) const COUNT: OperatorKind =
     OperatorKind::new("count", "a running count per key", |_| {
         Box::new(Running::new(RunningKind::Count))
@@ -228,6 +251,24 @@ pub(crate) const WINDOW: &[OptionDoc] = &[OptionDoc {
     doc: "The length of the window.",
 }];
 
+/// The option of every window that closes.
+pub const RESULT: OptionDoc = OptionDoc {
+    name: "result",
+    kind: OptionKind::Choice(&["count-and-sum", "sum", "count", "max"]),
+    default: "count-and-sum",
+    doc: "What it emits for each key. An operator that reads values gets the sum by default.",
+};
+
+/// The value of the option [`RESULT`].
+pub fn window_result(options: &Options) -> WindowResult {
+    match options.choice(RESULT.name) {
+        "sum" => WindowResult::Sum,
+        "count" => WindowResult::Count,
+        "max" => WindowResult::Max,
+        _ => WindowResult::CountAndSum,
+    }
+}
+
 /// The value of the option [`WINDOW`], ns.
 pub(crate) fn window(options: &Options) -> Nanos {
     options.duration("window").expect("it has a default")
@@ -242,15 +283,19 @@ pub(crate) const SLIDING_WINDOW: OperatorKind = OperatorKind::new(
 .with_options(WINDOW)
 .of_pairs();
 
+const CLOSING_WINDOW: &[OptionDoc] = &[WINDOW[0], RESULT];
+
 const TUMBLING_WINDOW: OperatorKind = OperatorKind {
     reads_watermarks: true,
     emits_records: true,
     ..OperatorKind::new(
         "tumbling-window",
         "count and sum per key in consecutive windows of event time",
-        |options| Box::new(TumblingWindow::new(window(options))),
+        |options| {
+            Box::new(TumblingWindow::new(window(options)).with_result(window_result(options)))
+        },
     )
-    .with_options(WINDOW)
+    .with_options(CLOSING_WINDOW)
     .keyed()
     .of_pairs()
 };
@@ -271,6 +316,7 @@ const HOPPING_WINDOW: OperatorKind = OperatorKind {
             default: "100ms",
             doc: "The time between the starts of two windows, which Flink calls the slide.",
         },
+        RESULT,
     ],
     role: Role::Task(hopping_window),
     ..TUMBLING_WINDOW
@@ -279,30 +325,36 @@ const HOPPING_WINDOW: OperatorKind = OperatorKind {
 fn hopping_window(options: &Options) -> Box<dyn Operator> {
     let size = options.duration("size").expect("it has a default");
     let hop = options.duration("hop").expect("it has a default");
-    Box::new(HoppingWindow::new(size, hop))
+    Box::new(HoppingWindow::new(size, hop).with_result(window_result(options)))
 }
 
 const SESSION_WINDOW: OperatorKind = OperatorKind {
     name: "session-window",
     summary: "count and sum per key in sessions of event time, which end when the key pauses",
-    options: &[OptionDoc {
-        name: "gap",
-        kind: OptionKind::Duration,
-        default: "200ms",
-        doc: "The longest pause of a key that does not end its session.",
-    }],
+    options: &[
+        OptionDoc {
+            name: "gap",
+            kind: OptionKind::Duration,
+            default: "200ms",
+            doc: "The longest pause of a key that does not end its session.",
+        },
+        RESULT,
+    ],
     role: Role::Task(session_window),
     ..TUMBLING_WINDOW
 };
 
 fn session_window(options: &Options) -> Box<dyn Operator> {
-    Box::new(SessionWindow::new(options.duration("gap").expect("it has a default")))
+    let gap = options.duration("gap").expect("it has a default");
+    Box::new(SessionWindow::new(gap).with_result(window_result(options)))
 }
 
 pub(crate) const TIMEOUT_WINDOW: OperatorKind = OperatorKind {
     name: "timeout-window",
     summary: "count and sum per key in windows of processing time; nondeterministic",
-    role: Role::Task(|options| Box::new(TimeoutWindow::new(window(options)))),
+    role: Role::Task(|options| {
+        Box::new(TimeoutWindow::new(window(options)).with_result(window_result(options)))
+    }),
     reads_watermarks: false,
     ..TUMBLING_WINDOW
 };

@@ -5,6 +5,7 @@ pub use aftermath_units::mix;
 use crate::event_clock::EventClock;
 use crate::protocol::{DeliveryId, Nanos, Payload, Positions, SemanticId, StreamId, Tuple};
 use crate::provenance::{AdditionId, Tracker};
+use std::num::NonZero;
 
 mod state;
 
@@ -70,6 +71,8 @@ pub struct Output {
     /// The input that has caused it, if that is not the input being handled: an operator that puts
     /// streams in order releases earlier inputs.
     pub origin: Option<Release>,
+    /// Its event time, if that is not the time of the input that has caused it, ns.
+    pub(crate) event_time: Option<NonZero<Nanos>>,
 }
 
 /// An earlier input that an operator releases now.
@@ -135,7 +138,7 @@ impl Outputs {
 
     /// Emits one output of the input being handled.
     pub fn emit(&mut self, semantic: SemanticId, payload: Payload) {
-        self.push(Output { semantic, payload, origin: None });
+        self.push(Output { semantic, payload, origin: None, event_time: None });
     }
 
     /// Releases an earlier input. Its outputs have its position in the stream.
@@ -146,7 +149,14 @@ impl Outputs {
 
     /// Emits one output of an input that is being released.
     pub fn emit_for(&mut self, origin: Release, semantic: SemanticId, payload: Payload) {
-        self.push(Output { semantic, payload, origin: Some(origin) });
+        self.push(Output { semantic, payload, origin: Some(origin), event_time: None });
+    }
+
+    /// Gives the output that was just emitted an event time of its own.
+    pub(crate) fn set_event_time(&mut self, time: Nanos) {
+        if let Some(output) = self.list.last_mut() {
+            output.event_time = NonZero::new(time);
+        }
     }
 
     /// Declares that the operator has added `input` to an aggregate in its state.
@@ -196,6 +206,9 @@ pub struct InputChannel<'a> {
     pub input: usize,
     /// The streams that it carries.
     pub streams: &'a [StreamId],
+    /// See [`ChannelPlan::stable_streams`](crate::plan::ChannelPlan::stable_streams).
+    #[doc(hidden)]
+    pub stable_streams: &'a [StreamId],
 }
 
 /// Clones a boxed operator; implemented for every operator that is `Clone`.
@@ -257,6 +270,10 @@ pub trait Operator: ForkOperator {
     /// join and the union implement it.
     #[doc(hidden)]
     fn follow_clock(&mut self, _clock: &EventClock) {}
+
+    /// Called after a restore. If its clock says so, a window then has no watermark for a while.
+    #[doc(hidden)]
+    fn forget_watermark(&mut self) {}
 
     /// Processes one input at the instant `now`; never an end marker or a watermark. An operator
     /// that uses `now` is of class arbitrary.
@@ -378,6 +395,13 @@ pub trait Operator: ForkOperator {
 
     /// A number that is equal for equal states, independent of the order of inputs.
     fn digest(&self) -> u64;
+}
+
+/// Whether each output of an operator is a function of the one input that it is handling.
+pub fn is_pure(operator: &dyn Operator) -> bool {
+    operator.span() == Span::Stateless
+        && operator.class() != OperatorClass::Arbitrary
+        && operator.fork().state().is_empty()
 }
 
 /// An operator whose outputs depend on one input only. It has no state to save.

@@ -66,6 +66,12 @@ pub struct EdgeContract {
     /// Whether these commits also hold the positions of the outputs, so that the sink drops what a
     /// successor computes again.
     pub commits_positions: bool,
+    /// Whether the receiver is a sink without transactions that reports when it has written the
+    /// outputs before a barrier. The checkpoint waits for that.
+    pub flushes: bool,
+    /// Whether the sender is a source that sends barriers, because the receiver has several
+    /// channels to align.
+    pub source_barriers: bool,
     /// Whether the receiver rejects items from a replaced leader (fencing).
     pub fences: bool,
     /// The size of the strategy's value on each tuple, bytes; 0 if tuples carry none.
@@ -111,6 +117,8 @@ pub struct OperatorPlan {
     pub service_ns: Nanos,
     /// Modelled size of each instance's state in addition to its entries, bytes.
     pub state_bytes: u64,
+    /// How its transactions behave, if it is a sink that has any.
+    pub transactions: Transactions,
     /// Whether the scenario's strategy protects the operator. Unprotected operators have no spare.
     pub protected: bool,
     /// The operator's parallel instances.
@@ -119,6 +127,17 @@ pub struct OperatorPlan {
     pub inputs: Vec<EdgeId>,
     /// Outgoing edges.
     pub outputs: Vec<EdgeId>,
+}
+
+/// The settings of a transactional sink.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Transactions {
+    /// Outputs that are not committed within this time are aborted, ns; 0 disables the timeout.
+    pub timeout: Nanos,
+    /// Whether readers see outputs before they are committed.
+    pub reads_uncommitted: bool,
+    /// CPU time of one commit, ns.
+    pub commit_ns: Nanos,
 }
 
 impl OperatorPlan {
@@ -166,6 +185,9 @@ pub struct ChannelPlan {
     pub to: InstanceId,
     /// The streams that travel on it.
     pub streams: Vec<StreamId>,
+    /// Behind a window, the stream that stands for each of them in the id of a match; otherwise
+    /// empty. A result travels on the stream of whichever input closes its window.
+    pub stable_streams: Vec<StreamId>,
 }
 
 /// A maximal connected set of operators that are checkpointed and rolled back together.
@@ -222,11 +244,6 @@ pub struct Settings {
     pub scale: u64,
     /// Whether dropping a duplicate costs no CPU (else it costs a full service).
     pub duplicates_free: bool,
-    /// A transactional sink aborts outputs that are not committed within this time, ns; 0 disables
-    /// the timeout.
-    pub transaction_timeout: Nanos,
-    /// Whether readers of a transactional sink see outputs before they are committed.
-    pub reads_uncommitted: bool,
 }
 
 impl Settings {
@@ -438,8 +455,9 @@ impl Plan {
         let instance = self.instance(instance);
         let edges = &self.operator(instance.operator).inputs;
         let channels = instance.inputs.iter().map(|channel| {
-            let ChannelPlan { edge, streams, .. } = self.channel(*channel);
-            InputChannel { input: edges.iter().take_while(|it| *it != edge).count(), streams }
+            let ChannelPlan { edge, streams, stable_streams, .. } = self.channel(*channel);
+            let input = edges.iter().take_while(|it| *it != edge).count();
+            InputChannel { input, streams, stable_streams }
         });
         channels.collect()
     }
@@ -457,7 +475,8 @@ impl Plan {
         let mut inputs = self.instance(self.node(node).instance).inputs.iter();
         inputs.any(|channel| self.contract(*channel).commits)
     }
-    /// Whether a node is a sink that can fail: its writers roll back when it does.
+    /// Whether a node is a sink that loses its open transactions when it fails, so that its writers
+    /// roll back. Any other sink is only out of reach for a while.
     #[doc(hidden)]
     pub fn is_fallible_sink(&self, node: NodeId) -> bool {
         let inputs = self.instance(self.node(node).instance).inputs.iter();
@@ -481,6 +500,11 @@ impl Plan {
         let ChannelPlan { from, to, .. } = self.channel(channel);
         let region = self.instance(*from).region;
         region.is_some() && region == self.instance(*to).region
+    }
+    /// Whether the receiver of a channel waits for its barrier before it cuts a checkpoint.
+    #[doc(hidden)]
+    pub fn brings_barriers(&self, channel: ChannelId) -> bool {
+        self.is_internal(channel) || self.contract(channel).source_barriers
     }
     /// The region that `node` belongs to or coordinates.
     #[doc(hidden)]

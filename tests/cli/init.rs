@@ -43,7 +43,7 @@ fn the_data_template_runs() {
 #[test]
 fn the_dataflow_template_runs() {
     let ran = init_and_run(&Scratch::new("init-dataflow"), &["init", "dataflow"]).exits(0);
-    assert!(ran.stdout.contains("98 runs with a lost machine anywhere"), "{}", ran.stdout);
+    assert!(ran.stdout.contains("138 runs with a lost machine anywhere"), "{}", ran.stdout);
 }
 
 #[test]

@@ -296,11 +296,21 @@ fn the_verdict_of_an_earlier_release_accepts_no_loss() {
 
 #[test]
 fn a_result_in_which_nothing_is_claimed_or_expected_is_no_pass() {
-    // This union depends on the order of arrival, so its replicas may diverge. No output is lost.
-    let project = Project::new("active-standby", "", LOSS);
-    let job = fs::read_to_string(project.0.at("job.toml")).unwrap();
-    let job = job.replace("\"keyed-count\"", "'diamond'\noptions.union = 'arrival'");
-    project.0.write("job.toml", job.replace("count", "union"));
+    // The replicas of this window may diverge, and the filter hides which inputs they have counted.
+    let project = Project(Scratch::new("success"));
+    let job = format!(
+        "seeds = '0..1'
+        strategies = ['active-standby']
+        input = {{ generated = {{ tuples = 300, keys = 20 }}, rate_per_s = 1000 }}
+        timing = {{ heartbeat = '10ms', redirect = '5ms' }}
+        [pipeline.operators]
+        in = {{ kind = 'source' }}
+        count = {{ kind = 'timeout-window', from = 'in', window = '2s' }}
+        odd = {{ kind = 'filter', from = 'count', keep = 'odd-values' }}
+        out = {{ kind = 'sink', from = 'odd' }}
+        {LOSS}"
+    );
+    project.0.write("job.toml", job);
     project.assert_exits("run job.toml", 3).complains("no guarantee and no expectation");
     project.assert_exits("replay job.toml", 3);
     project.assert_fails_a_test("no guarantee and no expectation");

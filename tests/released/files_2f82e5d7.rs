@@ -71,7 +71,7 @@ fn report_keeps_every_run_case_story_and_total() {
 fn the_baseline_with_the_new_instants_of_a_stepped_fault_passes() {
     let release = release();
     let check = "check own/stepped.toml --baseline stepped-baseline.toml --details";
-    release.run(check).exits(0);
+    release.assert_passes_without_flush(check, "own/stepped.toml");
     release.replace("stepped-baseline.toml", "overhead.machines = 4", "overhead.machines = 3");
     let output = release.run(check).exits(1).stdout;
     assert!(output.contains("overhead.machines"), "{output}");

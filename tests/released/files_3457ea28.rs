@@ -80,7 +80,7 @@ fn report_keeps_the_runs_of_a_killed_search() {
 fn the_baseline_of_a_stepped_fault_passes_and_compares_the_new_quantities() {
     let release = release();
     let check = "check own/stepped.toml --baseline stepped-baseline.toml --details";
-    release.run(check).exits(0);
+    release.assert_passes_without_flush(check, "own/stepped.toml");
     release.replace("stepped-baseline.toml", "overhead.machines = 4", "overhead.machines = 3");
     let output = release.run(check).exits(1).stdout;
     assert!(output.contains("overhead.machines"), "{output}");

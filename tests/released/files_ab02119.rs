@@ -31,7 +31,7 @@ const CHECK: &str = "check scenarios/flights.toml --seeds 0..2 --world events --
 #[ignore = "gate"]
 fn the_baseline_passes_even_after_a_part_of_it_is_blessed() {
     let release = release();
-    release.run(&format!("{CHECK} {BASELINE}")).exits(0);
+    release.assert_passes_without_flush(&format!("{CHECK} {BASELINE}"), "scenarios/flights.toml");
     release.run(&format!("{CHECK} {BASELINE} --strategy active-standby --bless")).exits(0);
     let output =
         release.run(&format!("{CHECK} {BASELINE} --strategy amnesia")).exits(0).unwrapped();

@@ -36,12 +36,19 @@ fn the_baseline_with_missing_and_repeated_inputs_is_compared() {
     let release = release();
     let check =
         format!("check init/redelivery/redelivery.toml --seeds 0..1 --baseline {FILE} --details");
-    // Reordered inputs no longer prolong the recovery from the crash. Nothing else has changed.
-    let corrected = ["output.normal_again", "output.caught_up", "output.affected"];
+    release.stop_flushing("init/redelivery/redelivery.toml");
+    // Reordered inputs no longer prolong the recovery from the crash, and the ids of two cases are now
+    // in their checkpoints. Nothing else has changed.
     let output = release.run(&check).exits(1).stdout;
-    let changes = Vec::from_iter(output.lines().filter(|line| line.contains(" → ")));
-    let is_corrected = |line: &&str| corrected.iter().any(|name| line.trim().starts_with(name));
-    assert!(changes.len() == 9 && changes.iter().all(is_corrected), "{output}");
+    let changes =
+        output.lines().filter(|line| line.contains(" → ") && !line.contains("sink.flush"));
+    let changes = Vec::from_iter(changes.map(str::trim));
+    let count = |names: &[&str]| {
+        changes.iter().filter(|line| names.iter().any(|name| line.starts_with(name))).count()
+    };
+    let times = count(&["output.normal_again", "output.caught_up", "output.affected"]);
+    let ids = count(&["overhead.bytes", "overhead.saved_bytes"]);
+    assert_eq!((times, ids, changes.len()), (9, 12, 21), "{output}");
     let in_order = "--case amnesia --case replay --case transactions --case deduplication";
     release.run(&format!("{check} {in_order}")).exits(0);
 

@@ -67,6 +67,19 @@ impl Release {
         assert!(printed.contains("run once with --bless") && !printed.contains('→'), "{printed}");
     }
 
+    /// Sinks did not flush in this release. That adds events, and changes nothing else in `check`.
+    fn assert_passes_without_flush(&self, check: &str, scenario: &str) {
+        let output = self.run(check).exits(1).stdout;
+        let mut changes = output.lines().filter(|line| line.contains(" → "));
+        assert!(changes.all(|line| line.trim().starts_with("handlers")), "{output}");
+        self.stop_flushing(scenario);
+        self.run(check).exits(0);
+    }
+
+    fn stop_flushing(&self, scenario: &str) {
+        self.0.write(scenario, format!("sink.flush = false\n{}", self.read(scenario)));
+    }
+
     fn read(&self, file: &str) -> String {
         fs::read_to_string(self.0.at(file)).unwrap_or_else(|error| panic!("{file}: {error}"))
     }

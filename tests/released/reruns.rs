@@ -136,7 +136,23 @@ fn assert_same_results(release: &Release, corrections: &Corrections, stored: &st
         clear_free_texts(&mut new, "");
     }
     (corrections.undo)(&old, &mut new);
+    undo_flushes(&old, &mut new);
     assert_kept(&old, &new, stored);
+}
+
+/// A checkpoint now waits for the flush of each sink, which takes a few more events.
+fn undo_flushes(old: &Value, new: &mut Value) {
+    let (Some(old), Some(new)) = (old.as_array(), new.as_array_mut()) else { return };
+    let handlers =
+        |row: &Value| row["handlers"].as_u64().or_else(|| row["handlers"].as_str()?.parse().ok());
+    for (old, new) in old.iter().zip(new) {
+        if old["strategy"] == "checkpoint-rollback"
+            && let Some((before, now)) = handlers(old).zip(handlers(new))
+            && (before..before + before / 50).contains(&now)
+        {
+            new["handlers"] = old["handlers"].clone();
+        }
+    }
 }
 
 fn is_in(folders: &[&str], file: &str) -> bool {

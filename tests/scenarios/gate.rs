@@ -55,6 +55,8 @@ commands_pass! {
         "run scenarios/dataflow.toml scenarios/back-pressure.toml scenarios/protocols.toml",
     sources_coordinators_and_rescaling_hold:
         "run scenarios/source.toml scenarios/coordinators.toml scenarios/rescale.toml",
+    the_graphs_of_nexmark_are_exactly_once:
+        "run scenarios/nexmark-graphs.toml --world both",
 }
 
 #[test]

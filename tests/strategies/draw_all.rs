@@ -130,8 +130,19 @@ fn every_key_about_the_dataflow_and_its_machines_is_drawn() {
     ];
     let mut found = BTreeSet::new();
     // These keys are newer than `draw.all`, like those of `AS_RELEASED`.
-    let drawn_elsewhere = ["source.dedup", "source.dedup_retention", "source.max_disorder"];
-    let swarm = crate::support::text_of("tests/strategies/disorder/swarm.toml");
+    let drawn_elsewhere = [
+        "source.dedup",
+        "source.dedup_retention",
+        "source.max_disorder",
+        "source.restore_watermarks",
+        "sink.flush",
+        "sink.commit_time",
+        "sink.lookup_time",
+        "sink.retention",
+    ];
+    let text_of =
+        |folder| crate::support::text_of(&format!("tests/strategies/{folder}/swarm.toml"));
+    let swarm = text_of("disorder") + &text_of("ends");
     for key in drawn_elsewhere {
         assert!(swarm.contains(&format!("{key:?} = [")), "{key}");
     }

@@ -11,6 +11,7 @@ mod determinism;
 mod disorder;
 mod downtime;
 mod draw_all;
+mod ends;
 mod exactly_once;
 mod excuses;
 mod faults;

@@ -215,7 +215,7 @@ fn inputs_that_a_source_resends_excuse_only_their_own_keys() {
         "[[fault]]\nslow-node = { node = \"count\", times = 100 }\nat = \"294ms\"\nfor = \"9ms\"";
     let crash = fault("process-crash", "source", "300ms");
     let rest = [NO_DEDUP, "pipeline.service.count = \"1ms\"", slow, &crash];
-    let scenario = scenario(ROLLBACK, "keyed-count", &rest);
+    let scenario = scenario("passive-standby", "keyed-count", &rest);
     assert!(judge(&scenario, &scenario.cases[0], 0).counts.wrong > 0);
     assert_pair(&scenario, "source", corrupt_after_recovery);
 }

@@ -10,8 +10,9 @@ const RATES: [u64; 2] = [100, 10];
 /// The state of an instance for which the scenario offers a longer stream, in MB.
 const LARGE_STATE_MB: u64 = 20_000;
 
-/// The edge into its sink.
-pub const SINK_EDGE: &str = "count -> output";
+/// The operator that writes to its sink.
+pub const WRITER: &str = "count";
+pub const SINK: &str = "output";
 
 pub struct StandIn {
     pub job: Job,

@@ -2,11 +2,12 @@
 
 use crate::config::Pace;
 use crate::pipeline::Dataflow;
-use crate::sections::{Cluster, Timing};
+use crate::sections::{Cluster, Sink, Timing};
 use crate::settings::Settings;
 use aftermath_systems::options::format_duration;
 use aftermath_systems::protocol::Nanos;
 use aftermath_tables::diagnostic::{Problem, suggest};
+use std::collections::BTreeMap;
 
 /// Reads the sections; `pace` is that of the tuples.
 pub fn read(settings: &Settings, flow: Option<&Dataflow>, pace: Pace) -> Cluster {
@@ -24,7 +25,26 @@ pub fn read(settings: &Settings, flow: Option<&Dataflow>, pace: Pace) -> Cluster
         }
     }
     check_phases(settings, &cluster.timing, pace);
-    Cluster { network: network.spelt_out(), ..cluster }
+    Cluster { network: network.spelt_out(), sinks: single_sinks(settings, flow), ..cluster }
+}
+
+/// Each table of `[sinks]`, with the keys of `[sink]` that it leaves out.
+fn single_sinks(settings: &Settings, flow: Option<&Dataflow>) -> BTreeMap<String, Sink> {
+    let table = |path: &str| settings.get(path).and_then(|it| it.as_object().cloned());
+    let mut sinks = BTreeMap::new();
+    for name in settings.keys("sinks") {
+        let path = format!("sinks.{name}");
+        if let Some(flow) = flow.filter(|flow| flow.graph.sinks().all(|sink| sink != name)) {
+            let message = format!("pipeline `{}` has no sink `{name}`", flow.pipeline.name);
+            let help = suggest(&name, flow.graph.sinks(), "sinks");
+            settings.key_error(&path, Problem { message, help });
+        }
+        let mut keys = table("sink").unwrap_or_default();
+        keys.extend(table(&path).unwrap_or_default());
+        // The schema has reported any wrong value.
+        sinks.insert(name, serde_json::from_value(keys.into()).unwrap_or_default());
+    }
+    sinks
 }
 
 fn check_phases(settings: &Settings, timing: &Timing, pace: Pace) {

@@ -65,7 +65,10 @@ fn operator(
         let misplaced = format!("{path}.{key}");
         if let Some(value) = settings.get(&misplaced) {
             let help = match settings.text(&format!("{path}.kind")) {
-                Some("source" | "sink") => "remove it: sources and sinks have none".to_string(),
+                Some("source") if *key != "parallelism" => "remove it: a source has none".into(),
+                Some("sink") if !["service", "capacity_per_s"].contains(key) => {
+                    "remove it: a sink has none".into()
+                }
                 _ => format!("below [pipeline], write {key} = {{ {name} = {value} }}"),
             };
             let wrong = Problem::new(format!("`{key}` is not a key of an operator"));
@@ -89,7 +92,7 @@ fn operator(
         settings.error(&given.unwrap_or(path), wrong);
         return None;
     }
-    let mut spec = OperatorSpec { name: intern(name), kind, options, inputs: Vec::new() };
+    let mut spec = OperatorSpec { options, ..OperatorSpec::new(intern(name), kind) };
     spec.inputs = inputs(settings, &path, &spec, names)?;
     Some(spec)
 }
@@ -207,7 +210,6 @@ fn wrong_arity(spec: &OperatorSpec, inputs: usize) -> Option<Problem> {
         (_, _, 0) => ("an input".to_string(), "write from = \"OPERATOR\""),
         (_, _, 1) => return None,
         (Role::Sink, ..) => ("one input".to_string(), combine),
-        (_, Inputs::AsTheyArrive, _) if spec.has_state() => ("one input".to_string(), combine),
         _ if inputs > INPUTS_MAX => (format!("at most {INPUTS_MAX} inputs"), combine),
         _ => return None,
     };

@@ -1,4 +1,5 @@
-//! Rejects custom dataflows that cannot be judged or are too large.
+//! Rejects custom dataflows that cannot be judged or are too large. [`super::graph_completion`] has
+//! added before what a graph lacks.
 //!
 //! A run is compared with a reference run, so its outputs must not depend on which of two channels
 //! is faster. The check follows the graph downstream and derives, for each operator, what is known
@@ -34,6 +35,9 @@ struct Facts {
     /// The number of paths from a source to one instance.
     streams: usize,
     order: Order,
+    /// The last operator up to here that has several channels. If the order is not total, it must merge
+    /// them.
+    last_meeting: &'static str,
     /// Whether all tuples with one key leave the same instance.
     is_partitioned: bool,
     /// Whether keys are on the instances that the partitions of a source gave them. A shuffle has
@@ -42,8 +46,6 @@ struct Facts {
     has_records: bool,
     /// The most fanning-out operators on a path up to here.
     fan_outs: usize,
-    /// Whether the end of the input may cause outputs, as it does in a window.
-    flushes: bool,
 }
 
 /// An input edge.
@@ -55,8 +57,13 @@ struct Edge {
     channels: usize,
 }
 
-/// An error, and the path of the setting that it is shown at.
-type Error = (String, Problem);
+/// A rule that a graph breaks.
+pub enum Error {
+    /// The path of the setting that the problem is shown at, and the problem.
+    Setting(String, Problem),
+    /// Some outputs depend on which channel into this operator is faster.
+    Unmerged(&'static str),
+}
 
 /// Reports the first operator that breaks a rule, and returns whether none does. `instances`: the
 /// parallelism of an operator.
@@ -67,43 +74,22 @@ pub fn check(
     has_watermarks: bool,
 ) -> bool {
     let followed = follow(graph, instances, has_watermarks);
-    followed.map_err(|(path, wrong)| settings.error(&path, wrong)).is_ok()
+    let (path, wrong) = match followed {
+        Ok(()) => return true,
+        Err(Error::Setting(path, wrong)) => (path, wrong),
+        Err(Error::Unmerged(name)) => {
+            let message = format!("outputs would depend on which input path of `{name}` is faster");
+            let help = "an operator cannot merge its inputs if it is rescaled, or follows one that \
+                        is: put a `union` before the rescaled one";
+            (format!("{PATH}.{name}.from"), Problem::new(message).help(help))
+        }
+    };
+    settings.error(&path, wrong);
+    false
 }
 
-/// Where the default shuffle by key breaks a rule, and the senders already hold the keys of one
-/// receiver each, connects them pairwise. `is_default`: whether an operator's partitioning is open.
-/// Returns whether an edge was changed.
-pub fn avoid_shuffles(
-    graph: &mut Graph,
-    instances: impl Fn(&str) -> u16,
-    is_default: impl Fn(&str) -> bool,
-) -> bool {
-    if follow(graph, &instances, false).is_ok() {
-        return false;
-    }
-    let mut upstream = Graph { operators: Vec::new() };
-    let mut is_changed = false;
-    for (number, spec) in graph.operators.iter_mut().enumerate() {
-        upstream.operators.push(spec.clone());
-        if follow(&upstream, &instances, false).is_ok() {
-            continue;
-        }
-        let own = instances(spec.name);
-        for (from, partitioning) in &mut upstream.operators[number].inputs {
-            if own > 1 && instances(from) == own && is_default(spec.name) {
-                *partitioning = Partitioning::Forward;
-            }
-        }
-        if follow(&upstream, &instances, false).is_err() {
-            break;
-        }
-        spec.inputs.clone_from(&upstream.operators[number].inputs);
-        is_changed = true;
-    }
-    is_changed
-}
-
-fn follow(
+/// Finds the first operator that breaks a rule.
+pub fn follow(
     graph: &Graph,
     instances: impl Fn(&str) -> u16,
     has_watermarks: bool,
@@ -121,7 +107,7 @@ fn follow(
             Edge { from, sender, partitioning, channels }
         });
         let edges: Vec<Edge> = edges.collect();
-        let mut facts = received(&edges, instances);
+        let mut facts = received(name, &edges, instances);
         if let VertexRole::Task(operator) = spec.build() {
             check_inputs(spec, &*operator, &edges, &facts)?;
             check_parallelism(spec, &*operator, &edges, instances)?;
@@ -149,13 +135,13 @@ fn follow(
             known.insert(name, facts);
             continue;
         };
-        return Err((format!("{PATH}.{name}"), too_large));
+        return Err(Error::Setting(format!("{PATH}.{name}"), too_large));
     }
     Ok(())
 }
 
 /// What is known about the tuples that the instances of an operator receive.
-fn received(edges: &[Edge], instances: usize) -> Facts {
+fn received(name: &'static str, edges: &[Edge], instances: usize) -> Facts {
     let order = match edges {
         [] => Order::Total,
         [edge] if edge.channels == 1 => edge.sender.order,
@@ -167,12 +153,15 @@ fn received(edges: &[Edge], instances: usize) -> Facts {
         instances,
         streams: edges.iter().map(|edge| edge.channels * edge.sender.streams).sum::<usize>().max(1),
         order,
+        last_meeting: match edges {
+            [edge] if edge.channels == 1 => edge.sender.last_meeting,
+            _ => name,
+        },
         is_partitioned: instances == 1
             || (edges.iter().all(Edge::is_by_key) && has_one_hash(edges)),
         is_as_source: edges.iter().all(Edge::is_as_source),
         has_records: senders().any(|sender| sender.has_records),
         fan_outs: senders().map(|sender| sender.fan_outs).max().unwrap_or(0),
-        flushes: senders().any(|sender| sender.flushes),
     }
 }
 
@@ -184,7 +173,7 @@ fn has_one_hash(edges: &[Edge]) -> bool {
 /// Whether an operator merges its channels in event-time order. A window does if it has several.
 fn merges(spec: &OperatorSpec, edges: &[Edge]) -> bool {
     spec.kind.inputs != Inputs::AsTheyArrive
-        || (spec.kind.reads_watermarks && edges.iter().any(|edge| edge.channels > 1))
+        || (spec.reads_watermarks() && edges.iter().map(|edge| edge.channels).sum::<usize>() > 1)
 }
 
 fn emitted(spec: &OperatorSpec, operator: &dyn Operator, edges: &[Edge], received: Facts) -> Facts {
@@ -194,21 +183,14 @@ fn emitted(spec: &OperatorSpec, operator: &dyn Operator, edges: &[Edge], receive
         order => order,
     };
     // Records are partitioned by their first column, which is not the key of their inputs.
-    let keeps_keys = spec.kind.is_keyed && !spec.kind.emits_records;
+    let keeps_keys = spec.kind.is_keyed && !spec.emits_records();
     Facts {
         order,
         is_partitioned: received.instances == 1 || (received.is_partitioned && keeps_keys),
-        has_records: received.has_records || spec.kind.emits_records,
+        has_records: received.has_records || spec.emits_records(),
         fan_outs: received.fan_outs + usize::from(operator.fans_out()),
-        flushes: received.flushes || flushes(spec, operator),
         ..received
     }
-}
-
-fn flushes(spec: &OperatorSpec, operator: &dyn Operator) -> bool {
-    spec.kind.inputs == Inputs::AsTheyArrive
-        && operator.fans_out()
-        && operator.span() != Span::Stateless
 }
 
 impl Edge {
@@ -245,58 +227,27 @@ fn check_inputs(
     received: &Facts,
 ) -> Result<(), Error> {
     let name = spec.name;
-    let error = |message: String, help: String| {
-        Err((format!("{PATH}.{name}.from"), Problem::new(message).help(help)))
-    };
     if let Some(edge) = edges.iter().find(|edge| spec.kind.reads_pairs && edge.sender.has_records) {
-        return error(
-            format!("`{name}` reads key-value pairs, but `{}` emits window results", edge.from),
-            "only `map`, `union` and `sink` can follow a window that emits counts and sums".into(),
-        );
-    }
-    let is_arbitrary = operator.class() == OperatorClass::Arbitrary;
-    if (is_arbitrary || (received.flushes && flushes(spec, operator))) && received.streams > 1 {
-        return error(
-            format!("`{name}` can read only one path from a source, but has {}", received.streams),
-            "its outputs have no input of their own, so recovery cannot identify them across \
-             paths: move it upstream of joins, unions and parallel operators"
-                .into(),
-        );
+        let message =
+            format!("`{name}` reads one value for each key, but `{}` emits two", edge.from);
+        let help = "in the window upstream, write result = \"sum\" or result = \"count\"";
+        return Err(Error::Setting(
+            format!("{PATH}.{name}.from"),
+            Problem::new(message).help(help),
+        ));
     }
     if merges(spec, edges) {
-        let Some(Edge { from, .. }) = edges.iter().find(|it| it.sender.order < Order::Total) else {
-            return Ok(());
-        };
-        return error(
-            format!(
-                "`{name}` needs inputs in event-time order, but `{from}` emits in arrival order"
-            ),
-            format!("upstream of `{from}`, combine branches and parallel instances with a `union`"),
-        );
+        let unordered = edges.iter().find(|edge| edge.sender.order < Order::Total);
+        return unordered.map_or(Ok(()), |edge| Err(Error::Unmerged(edge.sender.last_meeting)));
     }
     let needed = match operator.span() {
         Span::Stateless => Order::Arrival,
+        // Its outputs depend on the times of arrival in any case.
+        _ if operator.class() == OperatorClass::Arbitrary => Order::Arrival,
         _ if spec.kind.is_keyed && !operator.fans_out() => Order::PerKey,
         _ => Order::Total,
     };
-    let Some(Edge { from, sender, .. }) = edges.first().filter(|_| received.order < needed) else {
-        return Ok(());
-    };
-    error(
-        format!("the outputs of `{name}` would depend on which of its input paths is faster"),
-        if sender.order == Order::Total && sender.is_partitioned && spec.kind.is_keyed {
-            format!(
-                "give `{name}` the parallelism of `{from}` and write partition = \"forward\", or \
-                 merge the instances of `{from}` with {{ kind = \"union\", from = \"{from}\" }}"
-            )
-        } else if sender.order == Order::Total {
-            format!(
-                "merge the instances of `{from}` with {{ kind = \"union\", from = \"{from}\" }}"
-            )
-        } else {
-            format!("upstream of `{name}`, combine branches and parallel instances with a `union`")
-        },
-    )
+    if received.order < needed { Err(Error::Unmerged(received.last_meeting)) } else { Ok(()) }
 }
 
 fn check_parallelism(
@@ -314,14 +265,20 @@ fn check_parallelism(
     if has_state && !spec.kind.is_keyed && (instances > 1 || is_shuffled) {
         let wrong = Problem::new(format!("the state of `{name}` cannot be partitioned by key"));
         let help = "it covers all keys: give it one instance, and remove `partition`";
-        return Err((if instances > 1 { parallelism } else { partition }, wrong.help(help)));
+        return Err(Error::Setting(
+            if instances > 1 { parallelism } else { partition },
+            wrong.help(help),
+        ));
     }
     for edge in edges.iter().filter(|_| instances > 1) {
         let from = edge.from;
         if has_state && edge.partitioning == Partitioning::Forward && !edge.is_by_key() {
             let message =
                 format!("`{name}` has keyed state, but `{from}` is not partitioned by key");
-            return Err((partition, Problem::new(message).help("write partition = \"key\"")));
+            return Err(Error::Setting(
+                partition,
+                Problem::new(message).help("write partition = \"key\""),
+            ));
         }
     }
     if has_state && instances > 1 && edges.iter().all(Edge::is_by_key) && !has_one_hash(edges) {
@@ -329,7 +286,10 @@ fn check_parallelism(
             "the inputs of `{name}` would bring one key to different instances: one keeps the \
              partitions of its source, and another is shuffled"
         );
-        return Err((partition, Problem::new(message).help("write partition = \"key\"")));
+        return Err(Error::Setting(
+            partition,
+            Problem::new(message).help("write partition = \"key\""),
+        ));
     }
     Ok(())
 }
@@ -345,5 +305,5 @@ fn check_channels(spec: &OperatorSpec, edges: &[Edge], instances: usize) -> Resu
     );
     let help = "give both the same parallelism, and write partition = \"forward\"; or set \
                 `source.watermark_every`";
-    Err((format!("pipeline.parallelism.{name}"), Problem::new(message).help(help)))
+    Err(Error::Setting(format!("pipeline.parallelism.{name}"), Problem::new(message).help(help)))
 }

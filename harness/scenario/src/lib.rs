@@ -37,6 +37,7 @@ mod faults;
 mod former_keys;
 pub mod formulas;
 mod graph;
+pub mod graph_completion;
 mod graph_rules;
 pub mod help;
 mod input;

@@ -6,7 +6,7 @@ use crate::schema::{self, Schema};
 use crate::sections::{Pipeline as Said, Rescale};
 use crate::settings::Settings;
 use crate::values::{Share, Span as Time};
-use crate::{graph, graph_rules};
+use crate::{graph, graph_completion, graph_rules};
 use aftermath_core::Registry;
 use aftermath_record::words::plural;
 use aftermath_systems::dataflow::Graph;
@@ -134,7 +134,10 @@ pub fn read(settings: &mut Settings, schema: &Schema, registry: &Registry) -> Op
     let parallelism = parallelism.filter(|(name, _)| has_instances(name));
     let parallelism = parallelism.map(|(name, instances)| (name, instances.0));
     let mut service = BTreeMap::new();
-    for (name, time) in said.service.iter().filter(|(name, _)| is_task("service", name)) {
+    let takes_time = |key: &str, name: &str| {
+        matches!(flow.role(name), Some(VertexRole::Sink)) || is_task(key, name)
+    };
+    for (name, time) in said.service.iter().filter(|(name, _)| takes_time("service", name)) {
         service.insert(name.clone(), time.ns());
     }
     for (name, capacity) in &said.capacity_per_s {
@@ -142,7 +145,7 @@ pub fn read(settings: &mut Settings, schema: &Schema, registry: &Registry) -> Op
             let wrong = Problem::new(format!("`{name}` already has a service time in `service`"))
                 .help("capacity and service time set the same thing: keep one of them");
             settings.key_error(&format!("pipeline.capacity_per_s.{name}"), wrong);
-        } else if is_task("capacity_per_s", name) {
+        } else if takes_time("capacity_per_s", name) {
             service.insert(name.clone(), SECOND / capacity.0);
         }
     }
@@ -169,10 +172,8 @@ pub fn read(settings: &mut Settings, schema: &Schema, registry: &Registry) -> Op
         let wrong = Problem::new("state is modelled in entries, and `sizes.entry` is 0");
         settings.key_error("pipeline.state_bytes", wrong.help("set `sizes.entry` to at least 1"));
     }
-    let is_wired = check_parallelism(settings, &flow);
-    if is_custom && is_wired {
-        avoid_shuffles(settings, &mut flow);
-    }
+    let is_wired =
+        if is_custom { complete(settings, &mut flow) } else { check_parallelism(settings, &flow) };
     let has_watermarks =
         settings.read::<Time>("source.watermark_every").is_some_and(|it| it.ns() > 0);
     if is_custom
@@ -184,18 +185,30 @@ pub fn read(settings: &mut Settings, schema: &Schema, registry: &Registry) -> Op
     (is_wired || !is_custom).then_some(flow)
 }
 
-/// Applies [`graph_rules::avoid_shuffles`]. An operator that is rescaled needs its shuffle.
-fn avoid_shuffles(settings: &Settings, flow: &mut Dataflow) {
-    let is_default = |name: &str| {
-        settings.get(&format!("{}.{name}.partition", graph::PATH)).is_none()
-            && flow.rescale.as_ref().is_none_or(|rescale| rescale.operator != name)
-    };
+/// Applies [`graph_completion`] to a custom dataflow. Returns whether all its edges are valid.
+fn complete(settings: &Settings, flow: &mut Dataflow) -> bool {
+    let is_open =
+        |name: &str, key: &str| settings.get(&format!("{}.{name}.{key}", graph::PATH)).is_none();
     let mut graph = Graph::clone(&flow.graph);
-    if graph_rules::avoid_shuffles(&mut graph, |name| flow.instances(name), is_default) {
-        flow.topology = graph.topology();
-        flow.graph = Arc::new(graph);
-        flow.avoids_shuffle = true;
+    graph_completion::choose_results(&mut graph, |name| is_open(name, "result"));
+    let is_unwritten = |name: &str| is_open(name, "partition");
+    graph_completion::add_shuffles(&mut graph, |name| flow.instances(name), is_unwritten);
+    flow.topology = graph.topology();
+    if !check_parallelism(settings, flow) {
+        return false;
     }
+    let instances = |name: &str| flow.instances(name);
+    // An operator that is rescaled needs its shuffle, and only stateless ones can follow it.
+    let rescaled = flow.rescale.as_ref().map(|rescale| rescale.operator.as_str());
+    let is_default = |name: &str| is_unwritten(name) && rescaled != Some(name);
+    let may_merge = |graph: &Graph, name: &str| rescaled.is_none_or(|it| !graph.leads_to(it, name));
+    let mut avoids_shuffle = graph_completion::avoid_shuffles(&mut graph, instances, is_default);
+    graph_completion::add_merges(&mut graph, instances, may_merge);
+    avoids_shuffle |= graph_completion::avoid_shuffles(&mut graph, instances, is_default);
+    flow.avoids_shuffle = avoids_shuffle;
+    flow.topology = graph.topology();
+    flow.graph = Arc::new(graph);
+    true
 }
 
 /// Reads `rescale`, if the operator can be split.

@@ -52,7 +52,10 @@ impl Reader<'_> {
             input: entry.input,
         });
         let (input, kept, pace) = input::read(settings, consumer, &self.recordings);
-        let cluster = cluster::read(settings, flow, pace);
+        let mut cluster = cluster::read(settings, flow, pace);
+        if let Some(flow) = flow {
+            crate::graph_completion::add_watermarks(&flow.graph, &mut cluster.source);
+        }
         let system = system::read(settings, false);
         let mixture = strategy::mixture(settings, registry, flow);
         let (strategy_options, given_options) =
@@ -64,7 +67,7 @@ impl Reader<'_> {
                 registry,
                 flow,
                 spares: cluster.protection.spares,
-                sink: cluster.sink.kind,
+                cluster: &cluster,
                 fallible_sinks: Vec::new(),
                 tick_ns: cluster.network.tick.ns(),
                 stream_ns: input.as_ref().map(|input| input.length_ns(pace)),

@@ -89,6 +89,9 @@ fn resized(
     for each in config.service_ns.values_mut().chain([&mut sizes.tuple, &mut sizes.entry]) {
         *each = cost(*each);
     }
+    for sink in config.cluster.sinks.values_mut().chain([&mut config.cluster.sink]) {
+        sink.lookup_time.0 = cost(sink.lookup_time.0);
+    }
     config
 }
 
@@ -98,6 +101,10 @@ fn distortion(whole: &RunConfig) -> Option<Problem> {
     if hot.0 > 0 && operators.iter().any(|spec| spec.kind.inputs == Inputs::Joined) {
         let wrong = Problem::new("a sample would have too few matches of the hot key in a join");
         return Some(wrong.help("remove `scale` and shorten the stream, or remove `hot`"));
+    }
+    if let Some(spec) = operators.iter().find(|spec| spec.kind.name == "rekey") {
+        let message = format!("in a sample, the keys of `{}` would get too few tuples", spec.name);
+        return Some(Problem::new(message).help("remove `scale`, and shorten the stream"));
     }
     if whole.pipeline == Graph::CUSTOM
         && whole.cluster.source.watermark_every.ns() == 0
@@ -127,5 +134,5 @@ fn distortion(whole: &RunConfig) -> Option<Problem> {
 /// Whether an operator merges several channels by event time.
 fn waits_for_channels(config: &RunConfig, spec: &OperatorSpec) -> bool {
     let channels: u16 = spec.inputs.iter().map(|(from, _)| config.instances(from)).sum();
-    spec.kind.reads_watermarks && channels > 1
+    spec.reads_watermarks() && channels > 1
 }

@@ -214,6 +214,8 @@ pub struct Cluster {
     pub protection: Protection,
     /// The end of the dataflow, where outputs are counted.
     pub sink: Sink,
+    /// Settings for single sinks, by name. A key that is left out here has its value from `[sink]`.
+    pub sinks: BTreeMap<String, Sink>,
     /// The links between machines.
     pub network: Network,
     /// Failure detection and checkpoint intervals.
@@ -222,6 +224,13 @@ pub struct Cluster {
     pub storage: Storage,
     /// The modelled sizes of messages and saved state, in bytes.
     pub sizes: Sizes,
+}
+
+impl Cluster {
+    /// The settings of the sink with this name.
+    pub fn sink_named(&self, name: &str) -> &Sink {
+        self.sinks.get(name).unwrap_or(&self.sink)
+    }
 }
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
@@ -241,9 +250,9 @@ pub struct Pipeline {
     /// The number of instances of an operator: any number downstream of a keyed or broadcast edge,
     /// otherwise one for each upstream instance. The instances of a source are its partitions.
     pub parallelism: BTreeMap<String, Instances>,
-    /// The service time of an operator: CPU time per tuple.
+    /// The service time of an operator or a sink: CPU time per tuple.
     pub service: BTreeMap<String, Span>,
-    /// The capacity of an operator in tuples per second, as an alternative to `service`.
+    /// The capacity of an operator or a sink in tuples per second, as an alternative to `service`.
     pub capacity_per_s: BTreeMap<String, Capacity>,
     /// The size of each instance's state in addition to its keyed entries. Full checkpoints and
     /// copies to a standby include it.
@@ -445,7 +454,8 @@ pub struct Source {
     #[default = true]
     pub replayable: bool,
     /// The time between two watermarks of each partition that has input. Joins, unions and windows
-    /// then do not wait for the next tuple of every channel. With 0, only tuples advance event time.
+    /// then do not wait for the next tuple of every channel. With 0, only tuples advance event time, except
+    /// that a job in which such an operator reads the results of a window gets 200 ms.
     pub watermark_every: Span,
     /// A partition that delivers nothing for this long no longer holds watermarks back, even if it
     /// is only down. 0 disables the timeout.
@@ -453,11 +463,16 @@ pub struct Source {
     /// The bound on disorder: a partition's watermark trails its newest event by this much. Windows
     /// close so much later, and an event that misses its window is dropped (docs/disorder.md).
     pub max_disorder: Span,
+    /// Whether a rollback restores the watermarks of windows. Flink's does not, so until the next
+    /// watermark a late event opens its window again, which then has a second result.
+    #[default = true]
+    pub restore_watermarks: bool,
     /// How a source recognises the inputs that its broker redelivers: by the highest position so
     /// far, by the ids that it has seen, or not at all. Default: "position", or "off" if
     /// `protection.dedup` is.
     pub dedup: Option<SourceDedup>,
-    /// For how long `dedup = "id"` remembers an id after its first delivery. Default: for ever.
+    /// For how long `dedup = "id"` remembers an id after its first delivery. The ids of that time are
+    /// part of the state of the operator that reads the source. Default: for ever.
     pub dedup_retention: Option<Span>,
 }
 
@@ -469,21 +484,44 @@ pub enum SourceDedup {
     Off,
 }
 
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, SmartDefault, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 pub struct Sink {
     /// Whether each output is written immediately, or in a transaction that commits when the
     /// checkpoint that covers it is complete.
     pub kind: SinkKind,
-    /// A transaction is aborted if it has not committed this long after its first output. 0
-    /// disables the timeout.
+    /// Whether a checkpoint of `checkpoint-rollback` waits until an appending sink has written the
+    /// outputs before it. If false, a failure loses the writes that are under way, as with Flink's
+    /// `DeliveryGuarantee.NONE`.
+    #[default = true]
+    pub flush: bool,
+    /// A transaction is aborted if it has not committed this long after its first output, even
+    /// while the sink is down. 0 disables the timeout.
     pub transaction_timeout: Span,
+    /// The CPU time that a transactional sink needs for each commit.
+    pub commit_time: Span,
     /// What a reader of the outputs sees: every write; the first write of each output (idempotent);
     /// the latest write of each key (upsert); or uncommitted writes too.
     pub reads: Reads,
     /// Whether the sink rejects writes from a replaced leader. Files and most queues do not; a
     /// transactional sink always does. Default: `protection.fencing`.
     pub fencing: Option<bool>,
+    /// The CPU time to look up and store the id of one output, if `reads` is "idempotent" or
+    /// "upsert".
+    pub lookup_time: Span,
+    /// For how long an idempotent sink keeps an id, which gives the size of its store. It must
+    /// cover the whole input. Default: the size is not reported.
+    pub retention: Option<Span>,
+}
+
+impl Sink {
+    /// The CPU time that deduplication adds to each write, ns.
+    pub fn lookup_ns(&self) -> u64 {
+        match self.reads {
+            Reads::Idempotent | Reads::Upsert => self.lookup_time.ns(),
+            Reads::EveryWrite | Reads::Uncommitted => 0,
+        }
+    }
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]

@@ -67,7 +67,7 @@ pub mod record {
     pub use aftermath_record::application::{Application, Cost, Output};
     pub use aftermath_record::conditions::{
         Checkpoints, Conditions, HeldBack, Loss, NuisanceCost, Overload, Reader, Restarts,
-        TimeoutInReach,
+        SinkErrors, TimeoutInReach,
     };
     pub use aftermath_record::evidence::Unproven;
     pub use aftermath_record::format::coverage::{Covered, RunCoverage};

@@ -32,6 +32,7 @@ pub fn drawn_case(case: &Case, seed: u64) -> Cow<'_, Case> {
 fn feeds_its_sinks(config: &RunConfig, seed: Seed) -> bool {
     let mut bare = RunConfig { protect: Vec::new(), rescale: None, plant: None, ..config.clone() };
     bare.cluster.sink = Default::default();
+    bare.cluster.sinks.clear();
     let log = run(&Rc::new(RunPlan::reference(&bare, seed)), false);
     log.ended != Ended::Drained || (!log.deliveries.is_empty() && silent_sink(&log).is_none())
 }

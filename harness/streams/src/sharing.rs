@@ -122,6 +122,8 @@ fn is_reader_invisible(config: &RunConfig) -> bool {
     let cluster = &config.cluster;
     matches!(cluster.sink.reads, Reads::EveryWrite | Reads::Idempotent)
         && cluster.sink.kind != SinkKind::Transactional
+        && cluster.sink.lookup_time.ns() == 0
+        && cluster.sinks.is_empty()
         && cluster.protection.dedup != Dedup::Handshake
         && is_built_in(config)
 }

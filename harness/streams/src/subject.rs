@@ -64,7 +64,9 @@ impl<'a> StrategySubject<'a> {
     fn known_reference(&self, seed: u64) -> Option<Rc<ReferenceRun>> {
         let (_, mut reference) = self.last_reference.take().filter(|(last, _)| *last == seed)?;
         let config = &self.case.config;
-        if reference.log.plan.reads != config.cluster.sink.reads {
+        if config.cluster.sinks.is_empty()
+            && !reference.log.plan.has_reader(config.cluster.sink.reads)
+        {
             let log = &mut Rc::get_mut(&mut reference)?.log;
             if log.nodes.iter().any(|node| node.log.sink_got_an_id_twice) {
                 return None;

@@ -67,7 +67,8 @@ fn review(rows: &[Row]) -> Option<String> {
 /// What each guarantee costs; empty unless the rows have all three.
 fn guarantees(rows: &[Row]) -> String {
     let Some(costs) = GuaranteeCosts::of(rows) else { return String::new() };
-    let sentences = costs.price.as_deref().into_iter().chain(costs.notes.iter().copied());
+    let sentences =
+        costs.price.as_deref().into_iter().chain(costs.notes.iter().map(String::as_str));
     format!("{}\n{}\n", write(&costs.table()), String::from_iter(sentences.map(item)))
 }
 

@@ -4,7 +4,7 @@
 use crate::engine_notes;
 use crate::grid::clean;
 use aftermath_record::format::conditions::{
-    Checkpoints, Conditions, HeldBack, Loss, NuisanceCost, Overload, Reader, Restarts,
+    Checkpoints, Conditions, HeldBack, Loss, NuisanceCost, Overload, Reader, Restarts, SinkErrors,
     TimeoutInReach,
 };
 use aftermath_record::format::quantity::Quantity;
@@ -20,7 +20,7 @@ const NAMES_MAX: usize = 4;
 type Sentence = fn(&Conditions, bool) -> Option<String>;
 
 /// The causes of losses come first.
-const SENTENCES: [Sentence; 24] = [
+const SENTENCES: [Sentence; 25] = [
     |of, _| lost(of, Loss::TransactionTimeout),
     |of, _| lost(of, Loss::Overtaken),
     |of, _| lost(of, Loss::LateEvents),
@@ -29,6 +29,7 @@ const SENTENCES: [Sentence; 24] = [
     |of, _| lost(of, Loss::LostSave),
     |of, _| lost(of, Loss::Overwritten),
     |of, _| lost(of, Loss::RepeatedInputs),
+    by_sink,
     |of, is_worst| nuisance_cost(of.nuisances?, is_worst),
     |of, _| of.timeout_in_reach.map(timeout_in_reach),
     |of, is_worst| of.without_fault.map(|restarts| restarting(restarts, is_worst)),
@@ -182,6 +183,23 @@ fn lost(conditions: &Conditions, loss: Loss) -> Option<String> {
     let what =
         if matches!(loss, Loss::Overtaken | Loss::LateEvents) { "inputs" } else { "outputs" };
     conditions.losses.contains(&loss).then(|| format!("{what} were lost {why}"))
+}
+
+fn by_sink(conditions: &Conditions, is_worst: bool) -> Option<String> {
+    let of_sink = |(name, errors): (&String, &SinkErrors)| {
+        let counts =
+            [(errors.lost, "lost"), (errors.duplicates, "repeated"), (errors.wrong, "wrong")];
+        let counts = counts.into_iter().filter(|(count, _)| *count > 0);
+        let counts: Vec<_> =
+            counts.map(|(count, fate)| format!("{} {fate}", amount(count as f64))).collect();
+        if counts.is_empty() {
+            format!("{name} has no lost, repeated or wrong output")
+        } else {
+            format!("{name} has {}{}", up_to(is_worst), list(counts))
+        }
+    };
+    let has_errors = conditions.sinks.values().any(|errors| *errors != SinkErrors::default());
+    has_errors.then(|| Vec::from_iter(conditions.sinks.iter().map(of_sink)).join("; "))
 }
 
 fn nuisance_cost(cost: NuisanceCost, is_worst: bool) -> Option<String> {

@@ -116,7 +116,7 @@ pub fn mean(row: &Row, quantity: Quantity) -> Option<f64> {
 pub fn value(quantity: Quantity, number: f64) -> String {
     match quantity {
         Quantity::OverheadBytesPerS | Quantity::SavedBytesPerS => byte_rate(number),
-        Quantity::DedupBytes => byte_size(number),
+        Quantity::DedupBytes | Quantity::SinkIdsBytes => byte_size(number),
         Quantity::Availability => words::availability(number),
         _ => in_unit(quantity.unit(), number),
     }

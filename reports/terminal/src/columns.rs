@@ -28,6 +28,8 @@ const OF_OUTPUTS: &[Column] = &[
     column(Quantity::PeakSourceLag, "peak source lag", Shown::IfLagMatters),
     column(Quantity::PeakSourceBacklog, "peak backlog", Shown::IfSized),
     column(Quantity::DedupBytes, "dedup memory", Shown::IfMeasured),
+    column(Quantity::SinkCpu, "sink CPU per output", Shown::IfMeasured),
+    column(Quantity::SinkIdsBytes, "ids in sinks", Shown::IfMeasured),
     column(Quantity::LagMean, "mean latency", Shown::IfSinkCommits),
     column(Quantity::SourceLag, "source lag", Shown::IfMeasured),
     column(Quantity::BarrierDelay, "barrier delay", Shown::IfMeasured),

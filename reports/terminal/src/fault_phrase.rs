@@ -30,7 +30,7 @@ pub(crate) fn of(rows: &[Row]) -> String {
     if tried.is_at_any_machine && tried.is_at_named_place {
         text += " (some at any machine)";
     } else if tried.is_at_any_machine {
-        text += " anywhere but at sources and sinks";
+        text += " anywhere";
     } else if tried.places.len() > NAMED_MAX {
         text += &format!(" at {} places", tried.places.len());
     } else if !tried.places.is_empty() {

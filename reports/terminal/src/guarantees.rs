@@ -18,7 +18,8 @@ pub const TITLE: &str = "What each guarantee costs";
 const TRANSACTIONS: &str = "A transactional sink holds each output back until the next commit. \
     More frequent checkpoints shorten that wait, and cost more traffic.";
 const DEDUPLICATION: &str = "A deduplicating sink needs output ids that stay the same in a replay, \
-    and must store and look up every id. These numbers leave that work out.";
+    and must store and look up every id.";
+const FREE: &str = "That work is free here; set `sink.lookup_time` and `sink.retention`.";
 const WORST: &str = "Losses, repeats and recovery times are those of the worst failure.";
 const DELAY: &str = "The last row needs no help from the sink. Its strategy delays outputs itself, \
     for example to log them first.";
@@ -30,7 +31,7 @@ pub struct GuaranteeCosts {
     pub price: Option<String>,
     pub lines: Vec<GuaranteeLine>,
     /// One note for each way to exactly once, on what it costs.
-    pub notes: Vec<&'static str>,
+    pub notes: Vec<String>,
     /// The sentence that says whether the numbers are means or worst cases.
     pub numbers: &'static str,
 }
@@ -43,6 +44,8 @@ pub struct GuaranteeLine {
     pub harms: Vec<Harm>,
     /// The recovery time, the network overhead and the mean latency.
     pub gauges: [Gauge; 3],
+    /// "12 µs per output; 1.1 GB of ids". `None` if the sinks have no costs.
+    pub sink_work: Option<String>,
 }
 
 impl GuaranteeCosts {
@@ -78,20 +81,33 @@ impl GuaranteeCosts {
                 case: design_of(row).case(),
                 harms: if is_worst { worst_harms(design_of(row)) } else { row.harms() },
                 gauges,
+                sink_work: sink_work(row),
             }
         };
         let mut notes = Vec::new();
-        notes.extend(compared.transactional.and(Some(TRANSACTIONS)));
-        notes.extend(compared.deduplicating.and(Some(DEDUPLICATION)));
-        notes.extend(compared.delaying.and(Some(DELAY)));
+        let priced = |note: &str, row| match sink_work(row) {
+            Some(work) => format!("{note} The sink needs {}.", work.replace(';', " and")),
+            None if note == DEDUPLICATION => format!("{note} {FREE}"),
+            None => note.to_owned(),
+        };
+        notes.extend(compared.transactional.map(|row| priced(TRANSACTIONS, row)));
+        notes.extend(compared.deduplicating.map(|row| priced(DEDUPLICATION, row)));
+        notes.extend(compared.delaying.map(|_| DELAY.to_owned()));
         let numbers = if is_worst { WORST } else { "Numbers are means." };
         let lines = shown.iter().map(line).collect();
         Some(GuaranteeCosts { price: price(&compared), lines, notes, numbers })
     }
 
-    /// The lines as a table of means.
+    /// The lines as a table of means. A terminal has no room for the work of the sinks, which the
+    /// notes have too.
+    pub fn narrow_table(&self) -> Table {
+        self.lines.iter().map(|line| line.fields(false)).collect()
+    }
+
+    /// The same with the work of the sinks, if they have any.
     pub fn table(&self) -> Table {
-        self.lines.iter().map(GuaranteeLine::fields).collect()
+        let has_sink_work = self.lines.iter().any(|line| line.sink_work.is_some());
+        self.lines.iter().map(|line| line.fields(has_sink_work)).collect()
     }
 }
 
@@ -102,7 +118,7 @@ impl GuaranteeLine {
         harms.reduce(|all, next| format!("{all}; {next}")).unwrap_or_else(|| "nothing".to_owned())
     }
 
-    fn fields(&self) -> Vec<Field> {
+    fn fields(&self, has_sink_work: bool) -> Vec<Field> {
         let guarantee = Cell::of_class(self.guarantee.words.to_owned(), self.guarantee.class);
         let case = Cell { text: self.case.clone(), style: DIM };
         let mut fields = vec![
@@ -113,8 +129,20 @@ impl GuaranteeLine {
         for (title, gauge) in ["recovery", "overhead", "mean latency"].iter().zip(&self.gauges) {
             fields.push(Field::number(title, gauge.value.clone()));
         }
+        if has_sink_work {
+            fields
+                .push(Field::text("work of the sink", self.sink_work.clone().unwrap_or_default()));
+        }
         fields
     }
+}
+
+fn sink_work(row: &Row) -> Option<String> {
+    let cpu = cells::mean(row, Quantity::SinkCpu);
+    let cpu = cpu.map(|ns| format!("{} µs per output", aftermath_record::words::digits(ns / 1e3)));
+    let ids = cells::mean(row, Quantity::SinkIdsBytes);
+    let ids = ids.map(|bytes| format!("{} of ids", cells::value(Quantity::SinkIdsBytes, bytes)));
+    cpu.into_iter().chain(ids).reduce(|all, next| format!("{all}; {next}"))
 }
 
 /// The most of each harm in any run of a design.

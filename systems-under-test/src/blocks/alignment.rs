@@ -83,7 +83,7 @@ impl<T> Alignment<T> {
             self.arrived.push(channel);
         }
         let inputs = &cx.plan.instance(cx.instance()).inputs;
-        if self.arrived.len() < inputs.iter().filter(|input| cx.plan.is_internal(**input)).count() {
+        if self.arrived.len() < inputs.iter().filter(|it| cx.plan.brings_barriers(**it)).count() {
             return Step::Wait;
         }
         self.arrived.clear();

@@ -19,4 +19,4 @@ pub use membership::{Change, Membership};
 pub use outbox::Outbox;
 pub use ports::Ports;
 pub use task::Task;
-pub use tracked::{empty_journal, is_pure};
+pub use tracked::empty_journal;

@@ -148,11 +148,25 @@ impl Outbox {
         downstream.log.release_spare();
     }
 
-    /// Sends a barrier down every channel that stays within the region or leads into a sink that
-    /// commits with it.
+    /// Sends a barrier down every channel that stays within the region, or leads into a sink that
+    /// commits or flushes with it.
     pub fn emit_barrier(&self, cx: &Cx, term: Term, number: u64, fx: &mut Effects) {
-        let passes = |channel| cx.plan.is_internal(channel) || cx.plan.contract(channel).commits;
-        for downstream in self.downstream.iter().filter(|d| passes(d.channel)) {
+        let passes = |channel| {
+            let contract = cx.plan.contract(channel);
+            cx.plan.is_internal(channel) || contract.commits || contract.flushes
+        };
+        self.emit_barrier_on(passes, term, number, fx);
+    }
+
+    /// Sends a barrier down the channels that `is_chosen` accepts.
+    pub(crate) fn emit_barrier_on(
+        &self,
+        is_chosen: impl Fn(ChannelId) -> bool,
+        term: Term,
+        number: u64,
+        fx: &mut Effects,
+    ) {
+        for downstream in self.downstream.iter().filter(|d| is_chosen(d.channel)) {
             let item = Item::Barrier(number);
             let stamp = SenderStamp { term, answered: downstream.answered };
             fx.emit(downstream.primary, downstream.channel, stamp, item, Cause::Marker);

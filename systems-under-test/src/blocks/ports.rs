@@ -101,7 +101,8 @@ impl Ports {
             | Link::Vote { .. }
             | Link::Commit { .. }
             | Link::Resume { .. }
-            | Link::Expired { .. } => {}
+            | Link::Expired { .. }
+            | Link::Trigger { .. } => {}
         }
     }
 

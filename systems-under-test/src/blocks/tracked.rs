@@ -2,19 +2,12 @@
 //! saves or restores the operator.
 
 use crate::context::Cx;
-use crate::operator::{Extent, Operator, OperatorClass, Outputs, Span, State};
+use crate::operator::{Extent, Operator, Outputs, State, is_pure};
 use crate::operators::wrapper::describe_inner;
 use crate::plan::Plan;
 use crate::protocol::{InstanceId, Nanos, StreamId, Tuple};
 use crate::provenance::{AdditionId, Aggregate, Content, Journal, Producer, Tracker};
 use std::rc::Rc;
-
-/// Whether each output of an operator is a function of the one input that it is handling.
-pub fn is_pure(operator: &dyn Operator) -> bool {
-    operator.span() == Span::Stateless
-        && operator.class() != OperatorClass::Arbitrary
-        && operator.fork().state().is_empty()
-}
 
 /// An empty journal for a run of this plan, which takes about `bytes_max` bytes of notes.
 pub fn empty_journal(plan: &Plan, bytes_max: u64) -> Journal {
@@ -136,6 +129,10 @@ impl Operator for Tracked {
     describe_inner!();
 
     fn apply(&mut self, now: Nanos, input: &Tuple, out: &mut Outputs) {
+        if !self.inner.has_aggregates() {
+            let instance = self.instance;
+            self.tracker().journal.borrow_mut().note_reading(instance, input);
+        }
         self.handle(now, Some(input), out, |inner, out| inner.apply(now, input, out));
     }
 

@@ -5,9 +5,9 @@ use crate::context::Cx;
 use crate::node::Node;
 use crate::planted_bugs::Bug;
 use crate::planted_nodes::{WrongVariant, plant};
-use crate::protocol::{ChannelId, Effects, Event, Item, Link, SenderStamp, Term};
+use crate::protocol::{ChannelId, Effects, Event, Item, Link, Nanos, SenderStamp, Term};
 
-/// A sink never fails, so its term never changes.
+/// The sink is at most out of reach for a while, so its term never changes.
 const TERM: Term = 1;
 
 /// Delivers every tuple to the outside world. A delivered tuple is safe, so the sink acknowledges
@@ -40,6 +40,11 @@ impl Node for Sink {
                     inbox.trim(cx, Some(edge), inbox.received(), fx);
                 }
             }
+            Event::Data { from, channel, item: Item::Barrier(number), .. }
+                if cx.plan.contract(channel).flushes =>
+            {
+                fx.link(from, Link::Vote { channel, number, prepared: true });
+            }
             Event::Data { channel, item, .. } if !inbox.is_duplicate(channel, &item) => {
                 inbox.take(channel, &item);
                 if let Item::Tuple(tuple) = item
@@ -57,8 +62,20 @@ impl Node for Sink {
         self.ports.inbox.admits(stamp, channel)
     }
 
+    fn cost(&self, cx: &Cx, _channel: ChannelId, item: &Item) -> Nanos {
+        write_time(cx, item)
+    }
+
     fn is_primary(&self) -> bool {
         true
+    }
+}
+
+/// The CPU time that a sink needs for an item, ns. It must look at a duplicate too.
+pub(super) fn write_time(cx: &Cx, item: &Item) -> Nanos {
+    match item {
+        Item::Tuple(tuple) if !tuple.is_marker() => cx.plan.operator_of(cx.me).service_ns,
+        Item::Tuple(_) | Item::Barrier(_) => 0,
     }
 }
 

@@ -4,6 +4,9 @@
 //! has restarted does not know which tuples have arrived. It says hello, and sends a reader nothing
 //! before that reader has said where it continues. Each restart begins a term, which a reader
 //! learns before the first tuple: it refuses those of earlier terms and of earlier requests.
+//!
+//! A task that reads several channels gets the barriers of its checkpoints from its sources. A reader
+//! refuses a barrier as it refuses tuples, so the source repeats it after each request.
 
 use crate::blocks::Ports;
 use crate::claim::{Answer, Claim, Delivery, Downstream, Situation};
@@ -18,7 +21,7 @@ use crate::protocol::{
     Positions, Request, Resend, SemanticId, StreamId, Term, TimerId, Tuple,
 };
 use crate::strategy::Strategy;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 const EMIT: TimerId = TimerId(0);
 
@@ -36,6 +39,8 @@ pub struct Source {
     paced: bool,
     /// The readers that have not said where they continue since the source has restarted.
     silent: BTreeSet<(ChannelId, NodeId)>,
+    /// The newest checkpoint that was triggered on each channel, after the term of its reader.
+    triggers: BTreeMap<ChannelId, (Term, u64)>,
 }
 
 impl Source {
@@ -46,8 +51,8 @@ impl Source {
     pub fn new(cx: &Cx) -> Source {
         let (stream, _) = cx.plan.instance(cx.instance()).streams[0];
         let ports = Ports::new(cx);
-        let silent = BTreeSet::new();
-        Source { ports, stream, term: 1, next: 0, done: false, paced: false, silent }
+        let (silent, triggers) = Default::default();
+        Source { ports, stream, term: 1, next: 0, done: false, paced: false, silent, triggers }
     }
 
     fn start(&mut self, cx: &Cx, incarnation: u32, fx: &mut Effects) {
@@ -64,9 +69,33 @@ impl Source {
                 self.next = workload.inputs.partition_point(|input| input.scheduled < cx.now);
             }
             Ports::hello(cx, incarnation, fx);
+            let instance = cx.instance();
+            for coordinator in Source::coordinators(cx) {
+                fx.link(coordinator, Link::Hello { instance, incarnation });
+            }
         }
         self.skip_others(cx);
         self.emit(cx, fx);
+    }
+
+    /// The machines that may trigger the barriers of this source.
+    fn coordinators(cx: &Cx) -> BTreeSet<NodeId> {
+        let channels = cx.plan.instance(cx.instance()).outputs.iter();
+        let with_barriers = channels.filter(|channel| cx.plan.contract(**channel).source_barriers);
+        let readers = with_barriers.map(|channel| cx.plan.channel(*channel).to);
+        readers.flat_map(|reader| cx.plan.coordinators(reader)).copied().collect()
+    }
+
+    /// Sends the barrier that was triggered on a channel, if its reader is ready for it.
+    fn send_barrier(&self, cx: &Cx, channel: ChannelId, fx: &mut Effects) {
+        let outbox = &self.ports.outbox;
+        if let Some(&(term, number)) = self.triggers.get(&channel)
+            && let Some((known, reader)) = outbox.known(cx.plan.channel(channel).to)
+            && known == term
+            && !self.silent.contains(&(channel, reader))
+        {
+            outbox.emit_barrier_on(|it| it == channel, self.term, number, fx);
+        }
     }
 
     fn due(&self, cx: &Cx) -> Option<Nanos> {
@@ -191,6 +220,10 @@ impl Source {
                     fx.link(*node, self.introduction(cx));
                 }
             }
+            Link::Trigger { channel, term, number } => {
+                let newest = self.triggers.entry(*channel).or_default();
+                *newest = (*term, *number).max(*newest);
+            }
             // It has restarted, and did not hear that the source has.
             Link::Hello { .. } if self.silent.iter().any(|(_, reader)| *reader == from) => {
                 let instance = cx.instance();
@@ -208,7 +241,15 @@ impl Node for Source {
         match event {
             Event::Started { incarnation, .. } => self.start(cx, incarnation, fx),
             Event::Timer(EMIT) => self.emit(cx, fx),
-            Event::Link { from, link } => self.on_link(cx, from, &link, fx),
+            Event::Link { from, link } => {
+                self.on_link(cx, from, &link, fx);
+                if let Link::Trigger { channel, .. }
+                | Link::Wanted { channel, .. }
+                | Link::Takeover { resend: Some(Request { channel, .. }), .. } = link
+                {
+                    self.send_barrier(cx, channel, fx);
+                }
+            }
             _ => {}
         }
     }

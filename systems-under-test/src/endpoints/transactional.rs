@@ -8,6 +8,7 @@
 //! A writer whose commits hold positions may continue from before its last commit. The sink drops
 //! the outputs that it has committed already.
 
+use super::sink::write_time;
 use crate::blocks::Ports;
 use crate::context::Cx;
 use crate::node::Node;
@@ -207,7 +208,8 @@ impl Transactional {
     fn expire(&mut self, cx: &Cx, channel: ChannelId, fx: &mut Effects) {
         let Some(writer) = self.writers.get_mut(&channel) else { return };
         let Some(oldest) = writer.oldest().filter(|_| writer.is_open) else { return };
-        let is_over = |begun: Nanos| begun + cx.plan.settings.transaction_timeout <= cx.now;
+        let timeout = cx.plan.operator_of(cx.me).transactions.timeout;
+        let is_over = |begun: Nanos| begun + timeout <= cx.now;
         if !is_over(oldest) {
             return expire_after(cx, channel, oldest, fx);
         }
@@ -223,7 +225,7 @@ impl Transactional {
 
 /// Sets the timer for a transaction that began at this instant.
 fn expire_after(cx: &Cx, channel: ChannelId, begun: Nanos, fx: &mut Effects) {
-    let timeout = cx.plan.settings.transaction_timeout;
+    let timeout = cx.plan.operator_of(cx.me).transactions.timeout;
     if timeout > 0 {
         fx.timer(TimerId(EXPIRY + channel.0), begun + timeout);
     }
@@ -264,6 +266,10 @@ impl Node for Transactional {
     fn admits(&self, _cx: &Cx, stamp: SenderStamp, channel: ChannelId) -> bool {
         let writer = self.writers.get(&channel);
         writer.is_some_and(|writer| writer.is_open && stamp.term >= writer.term)
+    }
+
+    fn cost(&self, cx: &Cx, _channel: ChannelId, item: &Item) -> Nanos {
+        write_time(cx, item)
     }
 
     fn is_primary(&self) -> bool {

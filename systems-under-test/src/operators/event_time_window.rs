@@ -1,14 +1,19 @@
 //! What tumbling, hopping and session windows have in common: they merge their channels in
 //! event-time order, pass watermarks on, and close every window at the end of the input.
+//!
+//! A result that is a pair has the last instant of its window as its event time, as in Flink. So the
+//! results are in event-time order even if the inputs were not.
 
 use super::keyed::CountAndSum;
 use super::merge::{Merge, passes_watermark};
 use super::reorder_buffer::ReorderBuffer;
+use super::window_result::WindowResult;
 use crate::event_clock::EventClock;
 use crate::operator::{
     Aggregate, InputChannel, Operator, OperatorClass, Outputs, Release, Span, StatePart,
 };
 use crate::protocol::{Nanos, Payload, Position, Positions, SemanticId, StreamId, Tuple};
+use std::collections::BTreeMap;
 
 /// The semantic kind of the result of one key in one window.
 const CLOSED_WINDOW: u16 = 1;
@@ -21,18 +26,35 @@ pub struct WindowOutputs<'a> {
     out: &'a mut Outputs,
     /// The input, if it has waited in a merge.
     release: Option<Release>,
+    pub(super) result: WindowResult,
+}
+
+/// One window of one key.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Window {
+    /// The last instant that belongs to it, ns.
+    pub(super) last_instant: Nanos,
+    /// The index in the id of its result.
+    pub(super) index: u64,
+    pub(super) aggregate: Aggregate,
 }
 
 impl WindowOutputs<'_> {
     /// Declares that an input with this value has been added to a window.
     pub(super) fn added(&mut self, window: Aggregate, input: &Tuple, value: i64) {
-        self.out.added(window, input, |old| CountAndSum::record_with(old, value));
+        let result = self.result;
+        self.out.added(window, input, |old| result.output_with(old, window.key(), value));
     }
 
-    /// Emits the result of a window, with this index in its id.
-    pub(super) fn close(&mut self, window: Aggregate, index: u64, content: CountAndSum) {
-        self.emit(SemanticId { kind: CLOSED_WINDOW, key: window.key(), index }, content.record());
-        self.out.reported(window);
+    /// Emits the result of a window.
+    pub(super) fn close(&mut self, window: Window, content: CountAndSum) {
+        let key = window.aggregate.key();
+        let semantic = SemanticId { kind: CLOSED_WINDOW, key, index: window.index };
+        self.emit(semantic, self.result.output(key, content));
+        if self.result != WindowResult::CountAndSum {
+            self.out.set_event_time(window.last_instant);
+        }
+        self.out.reported(window.aggregate);
     }
 
     fn emit(&mut self, semantic: SemanticId, payload: Payload) {
@@ -47,6 +69,8 @@ impl WindowOutputs<'_> {
 pub trait Windows: Clone + 'static {
     /// The value of [`Operator::class`].
     const CLASS: OperatorClass;
+    /// By how much the last instant of an open window can be behind the watermark, ns.
+    const TRAIL: Nanos = 0;
 
     /// Takes the next pair or watermark in event-time order. It first closes the windows that have
     /// ended by the time of that input.
@@ -56,6 +80,9 @@ pub trait Windows: Clone + 'static {
     fn take_behind(&mut self, _watermark: Nanos, input: &Tuple, out: &mut WindowOutputs) {
         self.take(input, out);
     }
+
+    /// The windows of a pair with this key and time that have closed by the watermark.
+    fn missed(&self, watermark: Nanos, key: u32, time: Nanos) -> Vec<Window>;
 
     /// Closes all windows, because the input has ended.
     fn close_all(&mut self, out: &mut WindowOutputs);
@@ -93,6 +120,7 @@ pub struct EventTimeWindow<W> {
     merge: Merge,
     /// Present only if inputs can come out of order.
     buffer: Option<Box<ReorderBuffer>>,
+    result: WindowResult,
 }
 
 impl<W: Windows> EventTimeWindow<W> {
@@ -100,7 +128,18 @@ impl<W: Windows> EventTimeWindow<W> {
     pub const CLOSED_WINDOW: u16 = CLOSED_WINDOW;
 
     pub(super) fn of(windows: W) -> Self {
-        EventTimeWindow { windows, merge: Merge::default(), buffer: None }
+        EventTimeWindow {
+            windows,
+            merge: Merge::default(),
+            buffer: None,
+            result: WindowResult::default(),
+        }
+    }
+
+    /// The same windows with another result.
+    #[must_use]
+    pub fn with_result(self, result: WindowResult) -> Self {
+        EventTimeWindow { result, ..self }
     }
 
     /// Takes the next input, from the channel with this rank.
@@ -114,13 +153,17 @@ impl<W: Windows> EventTimeWindow<W> {
         }
         if is_watermark && passes_watermark(rank) {
             out.emit(input.semantic, input.payload.clone());
+            if W::TRAIL > 0 && self.result != WindowResult::CountAndSum {
+                let time = out.release.map_or(input.scheduled, |release| release.scheduled);
+                out.out.set_event_time(time.saturating_sub(W::TRAIL));
+            }
         }
     }
 
     fn release(&mut self, out: &mut Outputs) {
         while let Some((rank, input)) = self.merge.next() {
             let release = Some(out.release(&input));
-            self.take(rank, &input, WindowOutputs { out, release });
+            self.take(rank, &input, WindowOutputs { out, release, result: self.result });
         }
     }
 
@@ -142,10 +185,16 @@ fn take_out_of_order(
     input: &Tuple,
     out: &mut WindowOutputs,
 ) {
+    let before = buffer.watermark();
     let time = buffer.advance(input);
     let watermark = Tuple { scheduled: time, payload: Payload::Watermark, ..*input };
     // Results get the time of the watermark, so that their latency includes the wait for it.
     out.release = Some(out.out.release(&watermark));
+    if buffer.is_blind() {
+        buffer.insert(input);
+        return;
+    }
+    reopen(windows, buffer, before, out);
     while let Some(event) = buffer.pop_until(time) {
         windows.take(&event, out);
     }
@@ -157,6 +206,29 @@ fn take_out_of_order(
         buffer.insert(input);
     } else {
         windows.take_behind(time, input, out);
+    }
+}
+
+/// Takes the events that came while the operator had no watermark, and are behind the one that it had
+/// before. Each of their closed windows has a second result, of these events alone.
+fn reopen(
+    windows: &mut impl Windows,
+    buffer: &mut ReorderBuffer,
+    before: Nanos,
+    out: &mut WindowOutputs,
+) {
+    let mut reopened: BTreeMap<Window, CountAndSum> = BTreeMap::new();
+    while let Some(event) = buffer.pop_until(before) {
+        let Payload::Pair { key, value } = event.payload else { continue };
+        for missed in windows.missed(before, key, event.scheduled) {
+            let window = Window { aggregate: missed.aggregate.reopened(missed.index), ..missed };
+            reopened.insert(window, out.result.add(reopened.get(&window).copied(), value));
+            out.added(window.aggregate, &event, value);
+        }
+        windows.take_behind(before, &event, out);
+    }
+    for (window, content) in reopened {
+        out.close(window, content);
     }
 }
 
@@ -172,12 +244,21 @@ impl<W: Windows> Operator for EventTimeWindow<W> {
         self.buffer = Some(Box::new(ReorderBuffer::new(clock, self.windows.span())));
     }
 
-    fn apply(&mut self, _now: Nanos, input: &Tuple, out: &mut Outputs) {
+    fn forget_watermark(&mut self) {
+        if let Some(buffer) = &mut self.buffer {
+            buffer.go_blind();
+        }
+    }
+
+    fn apply(&mut self, now: Nanos, input: &Tuple, out: &mut Outputs) {
+        if let Some(buffer) = &mut self.buffer {
+            buffer.pass_time(now);
+        }
         if self.merge.is_connected() {
             self.merge.push(input);
             self.release(out);
         } else {
-            self.take(0, input, WindowOutputs { out, release: None });
+            self.take(0, input, WindowOutputs { out, release: None, result: self.result });
         }
     }
 
@@ -193,8 +274,9 @@ impl<W: Windows> Operator for EventTimeWindow<W> {
     fn end(&mut self, out: &mut Outputs) {
         self.merge.end_all();
         self.release(out);
-        let out = &mut WindowOutputs { out, release: None };
+        let out = &mut WindowOutputs { out, release: None, result: self.result };
         if let Some(buffer) = &mut self.buffer {
+            reopen(&mut self.windows, buffer, buffer.watermark(), out);
             while let Some(event) = buffer.pop_until(END_OF_TIME) {
                 self.windows.take(&event, out);
             }

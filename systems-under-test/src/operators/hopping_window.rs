@@ -13,7 +13,7 @@
 //! window 3               [---------)
 //! ```
 
-use super::event_time_window::{END_OF_TIME, EventTimeWindow, WindowOutputs, Windows};
+use super::event_time_window::{END_OF_TIME, EventTimeWindow, Window, WindowOutputs, Windows};
 use super::keyed::{CountAndSum, Keyed};
 use super::panes::Panes;
 use crate::operator::{Aggregate, OperatorClass, Span, StatePart, mix};
@@ -68,10 +68,14 @@ impl Hopping {
     /// The numbers of the windows that contain an instant. There may be none if the hop is longer
     /// than the size.
     fn windows_at(&self, time: Nanos) -> Range<u64> {
-        let first_end = self.size - self.windows_before_zero() * self.hop;
-        let ended = (time + self.hop - first_end) / self.hop;
+        let ended = (time + self.hop - self.end_of(0)) / self.hop;
         let started = time / self.hop + self.windows_before_zero() + 1;
         ended..started
+    }
+
+    /// The first instant after a window, ns.
+    fn end_of(&self, window: u64) -> Nanos {
+        self.size - self.windows_before_zero() * self.hop + window * self.hop
     }
 
     /// Where the table of an open window is in the ring.
@@ -86,8 +90,9 @@ impl Hopping {
         let oldest_open = self.windows_at(self.time).start;
         for index in was_open.start..was_open.end.min(oldest_open) {
             let slot = self.slot(index);
+            let end = self.end_of(index);
             for (key, content) in self.contents[slot].drain() {
-                out.close(Aggregate::window(key).numbered(index), index, content);
+                out.close(window_of(key, index, end), content);
             }
         }
     }
@@ -96,6 +101,10 @@ impl Hopping {
         let oldest_open = self.windows_at(self.time).start;
         self.panes.forget_before(oldest_open.saturating_sub(self.windows_before_zero()));
     }
+}
+
+fn window_of(key: u32, index: u64, end: Nanos) -> Window {
+    Window { last_instant: end - 1, index, aggregate: Aggregate::window(key).numbered(index) }
 }
 
 impl Windows for Hopping {
@@ -107,12 +116,17 @@ impl Windows for Hopping {
             let oldest_open = self.windows_at(self.time).start;
             for window in oldest_open..self.windows_at(input.scheduled).end {
                 let slot = self.slot(window);
-                self.contents[slot].update(key, |old| CountAndSum::with(old, value));
+                self.contents[slot].update(key, |old| out.result.add(old, value));
                 out.added(Aggregate::window(key).numbered(window), input, value);
             }
         }
         self.panes.add(self.time / self.hop, input.id);
         self.forget_closed_panes();
+    }
+
+    fn missed(&self, watermark: Nanos, key: u32, time: Nanos) -> Vec<Window> {
+        let closed = self.windows_at(time).filter(|index| self.end_of(*index) <= watermark);
+        closed.map(|index| window_of(key, index, self.end_of(index))).collect()
     }
 
     fn close_all(&mut self, out: &mut WindowOutputs) {

@@ -63,8 +63,8 @@ impl Value for i64 {
 /// The content of a window for one key. A mean is stored as sum and count, without floats.
 #[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
 pub(super) struct CountAndSum {
-    count: i64,
-    sum: i64,
+    pub(super) count: i64,
+    pub(super) sum: i64,
 }
 
 impl CountAndSum {

@@ -15,6 +15,7 @@ mod flight;
 mod flight_delays;
 mod fold;
 mod hopping_window;
+mod in_order;
 mod keyed;
 mod keyed_queue;
 mod map;
@@ -24,6 +25,7 @@ mod open_window;
 mod padded;
 mod panes;
 mod queue;
+mod rekey;
 mod reorder_buffer;
 mod running;
 mod seller_join;
@@ -35,6 +37,7 @@ mod testing;
 mod timeout_window;
 mod tumbling_window;
 mod union;
+mod window_result;
 mod windowed_join;
 pub(crate) mod wrapper;
 
@@ -44,9 +47,11 @@ pub use currency::Currency;
 pub use filter::{Filter, Predicate};
 pub use flight_delays::FlightDelays;
 pub use hopping_window::HoppingWindow;
+pub use in_order::InOrder;
 pub use map::Map;
 pub use new_sellers::NewSellers;
 pub use padded::Padded;
+pub use rekey::Rekey;
 pub use running::{Running, RunningKind};
 pub use seller_join::SellerJoin;
 pub use session_window::SessionWindow;
@@ -55,6 +60,7 @@ pub use sorted_union::SortedUnion;
 pub use timeout_window::TimeoutWindow;
 pub use tumbling_window::TumblingWindow;
 pub use union::Union;
+pub use window_result::WindowResult;
 pub use windowed_join::WindowedJoin;
 
 /// An operator to probe.
@@ -83,11 +89,13 @@ pub fn samples() -> Vec<Sample> {
         sample("filter, auction", 1, Filter::new(Predicate::Auction)),
         sample("filter, auction of category 10", 1, Filter::new(Predicate::AuctionOfCategoryTen)),
         sample("filter, bid", 1, Filter::new(Predicate::Bid)),
+        sample("rekey", 1, Rekey::new(3, true)),
         sample("currency", 1, Currency),
         sample("running count", 1, Running::new(RunningKind::Count)),
         sample("running sum", 1, Running::new(RunningKind::Sum)),
         sample("padded sum", 1, Padded::new(Box::new(Running::new(RunningKind::Sum)), 0)),
         sample("tumbling window", 1, TumblingWindow::new(SECOND)),
+        sample("tumbling maximum", 1, TumblingWindow::new(SECOND).with_result(WindowResult::Max)),
         sample("hopping window", 1, HoppingWindow::new(SECOND, 300 * MILLISECOND)),
         sample("session window", 1, SessionWindow::with_longest_session(gap, 2 * SECOND)),
         sample("sliding window", 1, SlidingWindow::new(SECOND)),
@@ -97,6 +105,7 @@ pub fn samples() -> Vec<Sample> {
         sample("arrival union", 2, ArrivalUnion::default()),
         sample("sorted union", 2, SortedUnion::default()),
         sample("union", 2, Union::default()),
+        sample("merging sum", 2, InOrder::new(Box::new(Running::new(RunningKind::Sum)))),
         sample("windowed join", 2, WindowedJoin::new(SECOND)),
         sample("seller join", 2, SellerJoin::default()),
         sample("new sellers", 2, NewSellers::new(2 * SECOND)),

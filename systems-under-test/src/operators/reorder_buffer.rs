@@ -2,6 +2,9 @@
 //!
 //! An event waits here until the watermark has reached it. Only late events, which are behind the
 //! watermark already, then reach the window out of order.
+//!
+//! An operator that has forgotten its watermark in a restore is *blind* until the next one comes. All
+//! events wait here meanwhile, and none counts as late.
 
 use super::panes::Panes;
 use crate::event_clock::EventClock;
@@ -26,17 +29,59 @@ pub(super) struct ReorderBuffer {
     /// Each input is in the pane of `newest` at its arrival, so no pane has an event that is later
     /// than its end.
     panes: Panes,
+    sight: Sight,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+enum Sight {
+    Clear,
+    /// Blind, and no input has come since the restore.
+    Restored,
+    /// Blind until this instant, ns.
+    BlindUntil(Nanos),
 }
 
 impl ReorderBuffer {
     pub(super) fn new(clock: &EventClock, window_span: Span) -> ReorderBuffer {
         let (waiting, panes) = Default::default();
-        ReorderBuffer { clock: clock.clone(), window_span, watermark: 0, newest: 0, waiting, panes }
+        let clock = clock.clone();
+        let sight = Sight::Clear;
+        ReorderBuffer { clock, window_span, watermark: 0, newest: 0, waiting, panes, sight }
+    }
+
+    pub(super) fn watermark(&self) -> Nanos {
+        self.watermark
+    }
+
+    /// Forgets the watermark, if the clock says so.
+    pub(super) fn go_blind(&mut self) {
+        if self.clock.blind_ns > 0 {
+            self.sight = Sight::Restored;
+        }
+    }
+
+    pub(super) fn is_blind(&self) -> bool {
+        self.sight != Sight::Clear
+    }
+
+    /// An input arrives at `now`.
+    pub(super) fn pass_time(&mut self, now: Nanos) {
+        self.sight = match self.sight {
+            Sight::Restored => Sight::BlindUntil(now + self.clock.blind_ns),
+            Sight::BlindUntil(until) if now < until => self.sight,
+            Sight::BlindUntil(_) | Sight::Clear => Sight::Clear,
+        };
     }
 
     /// Notes the arrival of an input, and returns the watermark that it meets, ns.
     pub(super) fn advance(&mut self, input: &Tuple) -> Nanos {
-        self.watermark = self.watermark.max(self.clock.watermark_at(input));
+        // Operators downstream count on the results that are due at each watermark of a source.
+        if input.payload.is_watermark() {
+            self.sight = Sight::Clear;
+        }
+        if !self.is_blind() {
+            self.watermark = self.watermark.max(self.clock.watermark_at(input));
+        }
         self.newest = self.newest.max(input.scheduled);
         let span = if let Span::Bounded(span) = self.window_span { span } else { Nanos::MAX };
         let pane = span.div_ceil(PANES_PER_SPAN);

@@ -1,6 +1,6 @@
 //! Windows that last for as long as their key is active.
 
-use super::event_time_window::{END_OF_TIME, EventTimeWindow, WindowOutputs, Windows};
+use super::event_time_window::{END_OF_TIME, EventTimeWindow, Window, WindowOutputs, Windows};
 use super::keyed::{CountAndSum, Value};
 use super::panes::Panes;
 use crate::operator::{
@@ -68,8 +68,13 @@ impl Sessions {
             && session.last + self.gap < self.time
         {
             self.open.update(key, None);
-            out.close(Aggregate::window(key), session.last, session.content);
+            out.close(self.window(key, session.last), session.content);
         }
+    }
+
+    /// The session of a key whose last pair has this time.
+    fn window(&self, key: u32, last: Nanos) -> Window {
+        Window { last_instant: last + self.gap - 1, index: last, aggregate: Aggregate::window(key) }
     }
 
     fn add(&mut self, input: &Tuple, key: u32, value: i64, out: &mut WindowOutputs) {
@@ -78,10 +83,10 @@ impl Sessions {
             Some(open) if at + self.gap >= open.first => Session {
                 first: open.first.min(at),
                 last: open.last.max(at),
-                content: CountAndSum::with(Some(open.content), value),
+                content: out.result.add(Some(open.content), value),
             },
             None if at + self.gap >= self.time => {
-                Session { first: at, last: at, content: CountAndSum::with(None, value) }
+                Session { first: at, last: at, content: out.result.add(None, value) }
             }
             // The session of this pair has been closed.
             _ => return,
@@ -98,6 +103,8 @@ impl Sessions {
 
 impl Windows for Sessions {
     const CLASS: OperatorClass = OperatorClass::ConvergentCapable;
+    /// A session is open at its end, where a pair can still prolong it.
+    const TRAIL: Nanos = 1;
 
     fn take(&mut self, input: &Tuple, out: &mut WindowOutputs) {
         self.advance(input.scheduled, out);
@@ -106,6 +113,11 @@ impl Windows for Sessions {
         }
         self.panes.add(self.time / self.gap, input.id);
         self.forget_closed_panes();
+    }
+
+    fn missed(&self, watermark: Nanos, key: u32, time: Nanos) -> Vec<Window> {
+        let next = self.open.by_key.get(&key).map_or(watermark, |open| open.first);
+        Vec::from_iter((time + self.gap < next).then(|| self.window(key, time)))
     }
 
     fn close_all(&mut self, out: &mut WindowOutputs) {

@@ -1,6 +1,7 @@
 //! Windows that a clock closes.
 
 use super::keyed::{CountAndSum, Keyed};
+use super::window_result::WindowResult;
 use crate::operator::{Aggregate, Operator, OperatorClass, Outputs, StatePart, mix};
 use crate::protocol::{Nanos, Payload, SemanticId, Tuple};
 
@@ -18,6 +19,7 @@ pub struct TimeoutWindow {
     /// When the open window closes.
     closes_at: Option<Nanos>,
     contents: Keyed<CountAndSum>,
+    result: WindowResult,
 }
 
 impl TimeoutWindow {
@@ -32,7 +34,14 @@ impl TimeoutWindow {
     /// When the timeout is zero.
     pub fn new(timeout: Nanos) -> TimeoutWindow {
         assert!(timeout > 0, "the window length must be positive");
-        TimeoutWindow { timeout, closes_at: None, contents: Keyed::default() }
+        let (closes_at, contents, result) = Default::default();
+        TimeoutWindow { timeout, closes_at, contents, result }
+    }
+
+    /// The same windows with another result.
+    #[must_use]
+    pub fn with_result(self, result: WindowResult) -> TimeoutWindow {
+        TimeoutWindow { result, ..self }
     }
 
     fn close(&mut self, out: &mut Outputs) {
@@ -40,7 +49,7 @@ impl TimeoutWindow {
         let index = (closes_at - self.timeout) / self.timeout;
         for (key, content) in self.contents.drain() {
             let semantic = SemanticId { kind: Self::CLOSED_WINDOW, key, index };
-            out.emit(semantic, content.record());
+            out.emit(semantic, self.result.output(key, content));
             out.reported(Aggregate::window(key));
         }
     }
@@ -59,8 +68,8 @@ impl Operator for TimeoutWindow {
         // lost with a process.
         self.close_if_due(now, out);
         self.closes_at.get_or_insert(now + self.timeout);
-        self.contents.update(key, |old| CountAndSum::with(old, value));
-        out.added(Aggregate::window(key), input, |old| CountAndSum::record_with(old, value));
+        self.contents.update(key, |old| self.result.add(old, value));
+        out.added(Aggregate::window(key), input, |old| self.result.output_with(old, key, value));
     }
 
     fn wakes_at(&self) -> Option<Nanos> {

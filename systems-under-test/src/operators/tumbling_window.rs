@@ -1,6 +1,6 @@
 //! Windows side by side, aligned to time and not to where the stream happened to be entered.
 
-use super::event_time_window::{EventTimeWindow, WindowOutputs, Windows};
+use super::event_time_window::{EventTimeWindow, Window, WindowOutputs, Windows};
 use super::keyed::{CountAndSum, Keyed};
 use super::open_window::OpenWindow;
 use crate::operator::{Aggregate, OperatorClass, Span, StatePart, mix};
@@ -37,6 +37,12 @@ pub struct Tumbling {
     contents: Keyed<CountAndSum>,
 }
 
+impl Tumbling {
+    fn window(span: Nanos, key: u32, index: u64) -> Window {
+        Window { last_instant: (index + 1) * span - 1, index, aggregate: Aggregate::window(key) }
+    }
+}
+
 impl Windows for Tumbling {
     const CLASS: OperatorClass = OperatorClass::Repeatable;
 
@@ -48,7 +54,7 @@ impl Windows for Tumbling {
         if let Payload::Pair { key, value } = input.payload {
             // A late input of a second stream counts in the window that is open: nothing is dropped.
             self.window.add(index, input);
-            self.contents.update(key, |old| CountAndSum::with(old, value));
+            self.contents.update(key, |old| out.result.add(old, value));
             out.added(Aggregate::window(key), input, value);
         }
     }
@@ -59,10 +65,17 @@ impl Windows for Tumbling {
         }
     }
 
+    fn missed(&self, watermark: Nanos, key: u32, time: Nanos) -> Vec<Window> {
+        let index = time / self.span;
+        Vec::from_iter(
+            (index < watermark / self.span).then(|| Tumbling::window(self.span, key, index)),
+        )
+    }
+
     fn close_all(&mut self, out: &mut WindowOutputs) {
         let Some(index) = self.window.close() else { return };
         for (key, content) in self.contents.drain() {
-            out.close(Aggregate::window(key), index, content);
+            out.close(Tumbling::window(self.span, key, index), content);
         }
     }
 

@@ -28,6 +28,8 @@ pub struct WindowedJoin {
     recent: [KeyedQueue; 2],
     /// Set if inputs can come out of order.
     clock: Option<EventClock>,
+    /// The streams that have another name in the id of a match, each with that name.
+    renamed: Vec<(StreamId, StreamId)>,
 }
 
 impl WindowedJoin {
@@ -46,8 +48,8 @@ impl WindowedJoin {
     /// When the window is zero.
     pub fn new(window: Nanos) -> WindowedJoin {
         assert!(window > 0, "the window length must be positive");
-        let (merge, recent) = Default::default();
-        WindowedJoin { window, merge, left_ranks: 1, has_two_streams: true, recent, clock: None }
+        let (merge, recent, clock, renamed) = Default::default();
+        WindowedJoin { window, merge, left_ranks: 1, has_two_streams: true, recent, clock, renamed }
     }
 
     /// The index of the meeting of two inputs that have these indexes. The later one counts more,
@@ -110,7 +112,9 @@ impl WindowedJoin {
                         release.scheduled = other.scheduled.max(input.scheduled);
                     }
                     let both = if side == 0 { [&input, other] } else { [other, &input] };
-                    if let Some((semantic, payload)) = meeting(both, self.has_two_streams) {
+                    if let Some((semantic, payload)) =
+                        meeting(both, self.has_two_streams, &self.renamed)
+                    {
                         out.emit_for(release, semantic, payload);
                         out.derived_from(&both);
                     }
@@ -122,7 +126,11 @@ impl WindowedJoin {
 }
 
 /// The output of a left and a right input with the same key; none unless both are pairs.
-fn meeting([left, right]: [&Tuple; 2], has_two_streams: bool) -> Option<(SemanticId, Payload)> {
+fn meeting(
+    [left, right]: [&Tuple; 2],
+    has_two_streams: bool,
+    renamed: &[(StreamId, StreamId)],
+) -> Option<(SemanticId, Payload)> {
     let (Payload::Pair { key, value: a }, Payload::Pair { value: b, .. }) =
         (&left.payload, &right.payload)
     else {
@@ -136,7 +144,7 @@ fn meeting([left, right]: [&Tuple; 2], has_two_streams: bool) -> Option<(Semanti
         let index = WindowedJoin::index(left.semantic.index, right.semantic.index, left_is_later);
         SemanticId { kind: WindowedJoin::MEETING, key: *key, index }
     } else {
-        hashed_id([left, right])
+        hashed_id([left, right], renamed)
     };
     Some((semantic, Payload::Pair { key: *key, value: a.wrapping_mul(1_000).wrapping_add(*b) }))
 }
@@ -155,9 +163,11 @@ fn latest_number(id: &SemanticId) -> u64 {
     }
 }
 
-fn hashed_id(both: [&Tuple; 2]) -> SemanticId {
+fn hashed_id(both: [&Tuple; 2], renamed: &[(StreamId, StreamId)]) -> SemanticId {
     let words = both.iter().flat_map(|Tuple { id, semantic, .. }| {
-        [id.stream.0.into(), semantic.kind.into(), semantic.key.into(), semantic.index]
+        let name = renamed.iter().find(|(stream, _)| *stream == id.stream);
+        let stream = name.map_or(id.stream, |(_, name)| *name);
+        [stream.0.into(), semantic.kind.into(), semantic.key.into(), semantic.index]
     });
     let hash = words.fold(u64::MAX, mix);
     let [a, b] = both.map(|tuple| latest_number(&tuple.semantic));
@@ -178,6 +188,8 @@ impl Operator for WindowedJoin {
     fn connect_channels(&mut self, channels: &[InputChannel]) {
         self.left_ranks = channels.iter().filter(|channel| channel.input == 0).count();
         self.has_two_streams = channels.iter().flat_map(|channel| channel.streams).count() == 2;
+        let names = channels.iter().flat_map(|it| it.streams.iter().zip(it.stable_streams));
+        self.renamed = names.map(|(stream, name)| (*stream, *name)).collect();
         self.merge.connect_channels(channels);
     }
 

@@ -1,10 +1,19 @@
 //! What all operators that wrap another one have in common.
 
+/// Implements these methods of `Operator` by asking the field `inner`.
+macro_rules! ask_inner {
+    ($($method:ident($($name:ident: $type:ty)?) -> $result:ty;)+) => {
+        $(fn $method(&self $(, $name: $type)?) -> $result {
+            self.inner.$method($($name)?)
+        })+
+    };
+}
+
 /// Implements the methods of `Operator` that describe it, by asking the field `inner`. Most have a
 /// default, so a wrapper that listed them itself could miss one unnoticed.
 macro_rules! describe_inner {
     () => {
-        describe_inner! {
+        $crate::operators::wrapper::ask_inner! {
             wakes_at() -> Option<$crate::protocol::Nanos>;
             entries_held() -> usize;
             is_split_by_key() -> bool;
@@ -22,12 +31,11 @@ macro_rules! describe_inner {
         fn state(&mut self) -> Vec<&mut dyn $crate::operator::StatePart> {
             self.inner.state()
         }
-    };
-    ($($method:ident($($name:ident: $type:ty)?) -> $result:ty;)+) => {
-        $(fn $method(&self $(, $name: $type)?) -> $result {
-            self.inner.$method($($name)?)
-        })+
+
+        fn forget_watermark(&mut self) {
+            self.inner.forget_watermark();
+        }
     };
 }
 
-pub(crate) use describe_inner;
+pub(crate) use {ask_inner, describe_inner};

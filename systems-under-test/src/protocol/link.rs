@@ -88,8 +88,8 @@ pub enum Link {
         /// positions.
         next: Positions,
     },
-    /// From a transactional sink, after the barrier of a checkpoint: whether it can commit the
-    /// outputs before the barrier, whatever happens to it.
+    /// From a sink, after the barrier of a checkpoint: whether it has written the outputs before the
+    /// barrier, or can commit them whatever happens to it.
     Vote {
         /// The channel of the barrier.
         channel: ChannelId,
@@ -124,6 +124,15 @@ pub enum Link {
         channel: ChannelId,
         /// The term of the writer.
         term: Term,
+    },
+    /// From a coordinator to a source: send the barrier of a checkpoint.
+    Trigger {
+        /// The channel for the barrier.
+        channel: ChannelId,
+        /// The term in which the reader of that channel takes the checkpoint.
+        term: Term,
+        /// The checkpoint.
+        number: u64,
     },
 }
 

@@ -43,12 +43,25 @@ pub struct Emission {
     /// Whether an aggregate has a part in the output, here or upstream.
     pub has_aggregate: bool,
     input_stream: Option<StreamId>,
-    semantic: SemanticId,
-    payload: Payload,
+    /// The id of the output.
+    pub semantic: SemanticId,
+    /// Its value.
+    pub payload: Payload,
     at: Nanos,
     /// False if the replica kept the output to itself, as an active standby does.
     is_sent: bool,
     earlier_in_bucket: Option<EmissionId>,
+}
+
+/// An operator without aggregates has taken the result of a window, which it may drop.
+#[derive(Clone, Copy, Debug)]
+pub struct Reading {
+    /// The instance that has taken it.
+    pub instance: InstanceId,
+    /// The stream on which it came.
+    pub stream: StreamId,
+    /// The result as an output of the operator upstream.
+    pub source: EmissionId,
 }
 
 /// What an output was made of.
@@ -77,6 +90,8 @@ pub struct Journal {
     pub additions: Vec<Addition>,
     /// In the order in which they happened.
     pub emissions: Vec<Emission>,
+    /// In the order in which they happened.
+    pub readings: Vec<Reading>,
     /// A hash table of the emissions by semantic id, with the newest one of each bucket.
     buckets: Vec<Option<EmissionId>>,
     /// By stream; `None` if the stream's operator is not tracked.
@@ -165,6 +180,25 @@ impl Journal {
 
     fn source(&self, input: &Tuple) -> Option<EmissionId> {
         self.find(input.id.stream, input.semantic, &input.payload, Nanos::MAX)
+    }
+
+    /// The emission of the window whose result an emission passes on, if it does.
+    pub fn window_behind(&self, id: EmissionId) -> Option<&Emission> {
+        let emission = &self.emissions[id as usize];
+        match emission.content {
+            Content::Aggregate(aggregate, _) if aggregate.is_window() => Some(emission),
+            Content::Inputs([Some(source), None]) => self.window_behind(source),
+            _ => None,
+        }
+    }
+
+    pub(crate) fn note_reading(&mut self, instance: InstanceId, input: &Tuple) {
+        if let Some(source) = self.source(input)
+            && self.window_behind(source).is_some()
+            && !self.is_full()
+        {
+            self.readings.push(Reading { instance, stream: input.id.stream, source });
+        }
     }
 
     /// The content of an output that is a function of one or two inputs.

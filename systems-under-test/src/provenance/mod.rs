@@ -12,7 +12,7 @@ mod journal;
 mod tracker;
 
 pub(crate) use journal::Producer;
-pub use journal::{Addition, AdditionId, Content, Emission, EmissionId, Journal};
+pub use journal::{Addition, AdditionId, Content, Emission, EmissionId, Journal, Reading};
 pub(crate) use tracker::Tracker;
 
 use serde::{Deserialize, Serialize};
@@ -23,18 +23,20 @@ pub struct Aggregate {
     key: u32,
     is_window: bool,
     number: u64,
+    /// The index of a closed window that late events have opened again, beside the open one.
+    reopened: Option<u64>,
 }
 
 impl Aggregate {
     /// The running total of a key. It keeps its inputs when it is reported.
     pub const fn total(key: u32) -> Aggregate {
-        Aggregate { key, is_window: false, number: 0 }
+        Aggregate { key, is_window: false, number: 0, reopened: None }
     }
 
     /// The open window of a key. It is empty again once it is reported, and each input belongs into
     /// one of the key's consecutive windows.
     pub const fn window(key: u32) -> Aggregate {
-        Aggregate { key, is_window: true, number: 0 }
+        Aggregate { key, is_window: true, number: 0, reopened: None }
     }
 
     /// Tells apart the aggregates of a key that contain the same input, such as overlapping
@@ -44,9 +46,20 @@ impl Aggregate {
         Aggregate { number, ..self }
     }
 
+    /// Stands for this aggregate in a closed window with this index, until that is reported.
+    pub(crate) fn reopened(self, index: u64) -> Aggregate {
+        Aggregate { reopened: Some(index), ..self }
+    }
+
     /// The key whose inputs the aggregate contains.
     pub fn key(self) -> u32 {
         self.key
+    }
+
+    /// See [`Aggregate::numbered`].
+    #[doc(hidden)]
+    pub fn number(self) -> u64 {
+        self.number
     }
 
     /// Whether the aggregate is a window, and not a running total.

@@ -61,7 +61,10 @@ impl Tracker {
     /// Notes that the last of so many `outputs` reports an aggregate.
     pub(crate) fn report(&mut self, outputs: usize, aggregate: Aggregate) {
         if let Some(newest) = self.newest(aggregate) {
-            self.note(outputs, Content::Aggregate(aggregate, newest));
+            self.note(
+                outputs,
+                Content::Aggregate(Aggregate { reopened: None, ..aggregate }, newest),
+            );
         }
         if aggregate.is_window() {
             self.entries.remove(&aggregate);

@@ -193,11 +193,10 @@ fn a_plain_sink_beside_a_transactional_one_has_its_own_duplicates() {
     let chained: &[Vertex] = &[apart[0], (2, Some(0), name, &all)];
     for vertices in [apart, chained] {
         let import = import(&job(vertices));
-        let cases = [cases_for("committing sinks"), cases_for("plain sinks")].concat();
-        assert_eq!(import.cases(), cases);
+        assert_eq!(import.cases(), cases_for("mixed sinks"));
         // The checkpoint is 6 s old, and only the 450 alerts a second are written again.
         let scratch = Scratch::new("flink-two-sinks");
-        let (ran, record) = import.run_at("plain sinks, killed", "22s", &scratch);
+        let (ran, record) = import.run_at("mixed sinks, killed", "22s", &scratch);
         assert_near(record.counts.duplicates as f64, 6.0 * 450.0);
         assert!(ran.unwrapped().contains("The job is not exactly once"), "{ran:?}");
     }
@@ -211,6 +210,6 @@ fn of_two_writers_with_one_committer_one_is_plain() {
         (2, Some(0), "check -> (lake: Writer, alerts: Writer)", &writers),
         (1, Some(1), "lake: Committer", &[("lake: Committer", MESSAGES)]),
     ]));
-    assert_eq!(import.cases(), [cases_for("committing sinks"), cases_for("plain sinks")].concat());
+    assert_eq!(import.cases(), cases_for("mixed sinks"));
     import.says("The job is not exactly once").says("an equal part of their rows");
 }

@@ -189,6 +189,7 @@ fn an_answer_of_the_storage_to_the_wrong_process_is_noticed() {
         let node = log.plan.systems.node(NodeId(asker.handler.node));
         trial.extra = Some(PlannedFault {
             is_tried: false,
+            outage_of_sink: None,
             draws: None,
             kind: FaultKind::ProcessCrash,
             effect: Effect::Crash {

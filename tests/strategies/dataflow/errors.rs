@@ -53,7 +53,7 @@ fn edges_are_checked() {
     rejected("", &["a map in", "b map a", out], 6, ["nothing reads `b`", "add a sink"]);
     rejected("", &["a join in", out], 5, ["takes two inputs", "LEFT"]);
     rejected("", &["a join in,in", out], 5, ["listed twice", "one branch"]);
-    rejected("", &["b map in", "a count in,b", out], 6, ["takes one input", "union"]);
+    rejected("", &["a map in", "out sink a,in"], 6, ["takes one input", "union"]);
     rejected("", &["out sink in"], 5, ["a source directly", "put a `map`"]);
     rejected("", &["a map in", out, "b sink out"], 7, ["a sink has no outputs", "instead"]);
     rejected("", &["a map in partition = ['key', 'key']", out], 5, ["2 elements", "one for each"]);
@@ -62,14 +62,16 @@ fn edges_are_checked() {
 #[test]
 fn dataflows_that_cannot_be_judged_are_rejected() {
     let out = "out sink a";
-    rejected("a = 2", &["a map in", out], 2, ["cannot have 2 instances", "partition = \"key\""]);
+    rejected(
+        "a = 2",
+        &["a map in partition = 'forward'", out],
+        2,
+        ["cannot have 2 instances", "partition = \"key\""],
+    );
     let window = "a sliding-window in partition = 'key'";
     rejected("a = 2", &[window, out], 2, ["cannot be partitioned", "one instance"]);
-    rejected("", &["b map in", "c map in,b", "a sum c", out], 7, ["is faster", "`union`"]);
-    rejected("", &["b map in", "c map in,b", "a join c,b", out], 7, ["arrival order", "`union`"]);
-    rejected("b = 2", &["b sum in", "a sliding-window b", out], 6, ["is faster", "from = \"b\""]);
-    rejected("", &["b tumbling-window in", "a sum b", out], 6, ["window results", "can follow"]);
-    rejected("", &["b map in", "c union in,b", "a timeout-window c", out], 7, ["one path", "move"]);
+    let both = "b tumbling-window in result = 'count-and-sum'";
+    rejected("", &[both, "a sum b", out], 6, ["emits two", "result = \"sum\""]);
     let shuffled = "a join in,b partition = 'key'";
     rejected("a = 2, b = 2", &["b sum in", shuffled, out], 2, ["would wait", "forward"]);
     rejected("a = 4, b = 2", &["b sum in", "a join in,b", out], 2, ["would wait", "forward"]);

@@ -20,13 +20,20 @@ fn machines(records: &[Record]) -> Vec<&str> {
 #[test]
 fn each_machine_gives_the_run_that_a_written_fault_gives() {
     for (strategy, nodes) in [
-        ("passive-standby", &["pair", "pair/0/1", "total", "total/0/1"][..]),
-        ("checkpoint-rollback", &["pair", "total", "coordinator"]),
+        (
+            "passive-standby",
+            &["orders", "payments", "pair", "pair/0/1", "total", "total/0/1", "bills"][..],
+        ),
+        ("checkpoint-rollback", &["orders", "payments", "pair", "total", "bills", "coordinator"]),
     ] {
         let tried = records(&job(strategy, ANY));
         assert_eq!(tried.len(), nodes.len(), "{:?}", machines(&tried));
         for (record, node) in tried.iter().zip(nodes) {
-            let written = records(&job(strategy, &ANY.replace("any", node))).remove(0);
+            // Sources and sinks fail over by themselves, within the detection time.
+            let is_end = ["orders", "payments", "bills"].contains(node);
+            let fault =
+                ANY.replace("any", node).replace("'1s'", if is_end { "'300ms'" } else { "'1s'" });
+            let written = records(&job(strategy, &fault)).remove(0);
             assert_eq!((&record.trace_hash, record.counts), (&written.trace_hash, written.counts));
             assert_eq!(record.status, Status::Held, "{node}: {:?}", record.reasons);
         }
@@ -37,7 +44,7 @@ fn each_machine_gives_the_run_that_a_written_fault_gives() {
 fn the_row_has_the_weakest_guarantee_and_the_failure_behind_it() {
     let pause = "{ pause = { node = 'any' }, at = '2.2s', for = '50ms' }";
     let tried = records(&job("passive-standby", &format!("{pause}, {ANY}")));
-    assert!(tried.len() == 8 && tried.iter().all(|record| record.faults.len() == 1));
+    assert!(tried.len() == 14 && tried.iter().all(|record| record.faults.len() == 1));
     let row = &Report::of(&tried, &[]).rows[0];
     assert_eq!(row.observed_words(), "at least once");
     let worst = row.worst_faults(Quantity::Duplicates).expect("it has duplicates");
@@ -47,12 +54,18 @@ fn the_row_has_the_weakest_guarantee_and_the_failure_behind_it() {
 #[test]
 fn instances_are_tried_once_only_if_they_are_alike() {
     let parallel = format!("pipeline.parallelism.total = 2\n{}", job("amnesia", ANY));
-    assert_eq!(machines(&records(&parallel)), ["pair", "total"]);
+    assert_eq!(machines(&records(&parallel)), ["orders", "payments", "pair", "total", "bills"]);
     let skewed = parallel.replace("keys = 50", "keys = 50, hot = '30%'");
-    assert_eq!(machines(&records(&skewed)), ["pair", "total/0", "total/1"]);
+    assert_eq!(
+        machines(&records(&skewed)),
+        ["orders", "payments", "pair", "total/0", "total/1", "bills"]
+    );
     let slow = "fault = [{ slow-node = { node = 'total/1' }, at = '1s' }, ";
     let singled_out = parallel.replace("fault = [", slow);
-    assert_eq!(machines(&records(&singled_out)), ["pair", "total/0", "total/1"]);
+    assert_eq!(
+        machines(&records(&singled_out)),
+        ["orders", "payments", "pair", "total/0", "total/1", "bills"]
+    );
 }
 
 #[test]
@@ -104,7 +117,7 @@ fn a_run_is_replayed_with_its_record() {
     let path = scratch.write("job.toml", job("checkpoint-rollback", &format!("{rated}, {strata}")));
     aftermath(&["run", &path, "--out", &scratch.at("out")]).exits(0);
     let stored = records_in(&scratch.at("out"));
-    assert_eq!(stored.len(), 3 + 3 * 2);
+    assert_eq!(stored.len(), 6 + 6 * 2);
     for number in [1, 6] {
         let ran =
             aftermath(&["replay", &path, "--stratum", &number.to_string(), "--format", "json"]);

@@ -16,7 +16,7 @@ fn the_month_adds_up_each_failure_at_its_rate_and_for_all_its_instances() {
             {{ partition = {{ from = 'orders', to = 'pair' }}, at = '1s', for = '200ms', per_month = 0.5 }},
         ]{BILLING}"
     ));
-    let counts = [2.0, 2.0, 4.0, 4.0, 0.5];
+    let counts = [2.0, 2.0, 2.0, 2.0, 4.0, 4.0, 2.0, 0.5];
     assert_eq!(tried.len(), counts.len());
     let sum = |value: fn(&Record) -> u64| {
         tried.iter().zip(counts).map(|(record, count)| count * value(record) as f64).sum::<f64>()

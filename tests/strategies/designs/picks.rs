@@ -95,7 +95,7 @@ fn the_page_marks_every_operator_that_failed() {
     let page = std::fs::read_to_string(scratch.at("out/report.html")).expect("a page");
     let (_, sketch) = page.split_once("aria-label=\"Dataflow").expect("a dataflow");
     let (sketch, _) = sketch.split_once("</svg>").expect("its end");
-    assert_eq!(sketch.matches("<circle").count(), 2, "{sketch}");
+    assert_eq!(sketch.matches("<circle").count(), 5, "{sketch}");
     assert!(sketch.contains("lost machine, one at a time"), "{sketch}");
     assert!(page.contains("<code>at = { stepped_from = TIME }</code>"));
 }
@@ -120,7 +120,10 @@ fn cases_that_differ_only_in_their_faults_are_one_candidate() {
 fn a_pick_names_the_machines_that_it_has_not_tried() {
     let printed = pick(&billing("pipeline.protect = ['pair']"), &[]).exits(0).unwrapped();
     assert!(printed.contains("tried with a lost machine at pair"), "{printed}");
-    assert!(printed.contains("not protected, and not tried: total"), "{printed}");
+    assert!(
+        printed.contains("not protected, and not tried: orders, payments, total and bills"),
+        "{printed}"
+    );
 }
 
 /// Lets `pick` choose a design for a random job, from a fault at one machine or at any. Then fails each

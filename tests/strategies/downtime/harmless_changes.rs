@@ -144,9 +144,10 @@ impl Job {
     }
 
     /// The status, and the guarantee that is judged. Windows of processing time have other contents
-    /// after any change of timing, so where nothing is claimed for them, their outcome is chance.
+    /// after any change of timing, so whether a replay repeats one is chance.
     fn verdict(&self, record: &Record) -> (Status, Option<Guarantee>) {
-        let is_chance = self.kind == "timeout-window" && record.status == Status::NotCovered;
+        let is_chance =
+            self.kind == "timeout-window" && !self.commits && self.strategy != "amnesia";
         (record.status, (!is_chance).then(|| record.judged_guarantee()))
     }
 

@@ -167,11 +167,13 @@ fn a_timeout_excuses_no_loss_that_the_writer_could_have_prevented() {
     let honest = parse(&text_of(path), path);
     let buggy = parse(&format!("plant = \"expired-silently\"\n{}", text_of(path)), path);
     assert_eq!(honest.cases.len(), 3);
-    for (honest_case, buggy_case) in honest.cases.iter().zip(&buggy.cases) {
+    // The planted sink drops each transaction that expires during the fault.
+    let cases = honest.cases.iter().zip(&buggy.cases);
+    for ((honest_case, buggy_case), lost) in cases.zip([200, 280, 280]) {
         let record = judge(&honest, honest_case, 0);
         assert_eq!((record.status, record.counts.lost), (Status::Held, 0), "{}", record.run.case);
         let record = judge(&buggy, buggy_case, 0);
-        assert_eq!(record.counts.lost, 20, "{}", record.run.case);
+        assert_eq!(record.counts.lost, lost, "{}", record.run.case);
         assert!(record.observed.settles && record.excuses.is_empty(), "{}", summary(&record));
         assert!(record.reasons[0].contains("exactly once was claimed"), "{}", summary(&record));
     }

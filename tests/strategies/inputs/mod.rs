@@ -101,8 +101,7 @@ fn recomputed_windows_of_processing_time_must_lack_no_input() {
     let path = "tests/strategies/inputs/at-least-once.toml";
     let text = text_of(path).replace("kind = \"count\"", "kind = 'timeout-window', window = '20s'");
     let scenario = parse(&text, path);
-    for (name, status, missing) in
-        [("correct", Status::NotCovered, 0), ("forgets", Status::Broken, 500)]
+    for (name, status, missing) in [("correct", Status::Held, 0), ("forgets", Status::Broken, 500)]
     {
         let record = judge(&scenario, case(&scenario, name, "passive-standby"), 0);
         assert_eq!((record.status, missing_and_repeated(&record).0), (status, missing), "{name}");

@@ -45,13 +45,21 @@ fn the_loss_of_a_standby_delays_no_commit() {
 }
 
 #[test]
-fn such_a_sink_has_no_timeout_and_cannot_fail() {
+fn such_a_sink_has_no_timeout_and_no_disk() {
     let rejected = |sink: &str, fault, texts: &[&str]| {
         wrong(read(&format!("strategies = ['passive-standby']\n{}", job(sink, fault))), texts);
     };
     let timeout = format!("{COMMITTED}, transaction_timeout = '10s'");
     rejected(&timeout, "", &["have no timeout", "would lose nothing"]);
-    rejected(COMMITTED, "{ machine-loss.node = 'sink', at = '2s' }", &["cannot fail", "roll back"]);
+    rejected(COMMITTED, "{ storage-refuse.node = 'sink', at = '2s' }", &["no simulated disk"]);
+}
+
+#[test]
+fn its_outage_delays_outputs_and_loses_none() {
+    let outage = "{ machine-loss.node = 'sink', at = '2s', for = '1s' }";
+    let record = held("passive-standby", &job(COMMITTED, outage));
+    assert_eq!((record.counts.unique, record.counts.duplicates), (600, 0));
+    assert!(record.stopped_ns().is_some_and(|ns| ns > SECOND / 2), "{:?}", record.faults);
 }
 
 #[test]

@@ -88,11 +88,10 @@ pub struct Deployment {
 
 /// A sink of the scenario.
 pub struct Sink {
-    /// The edge into it, which gets the buffer timeout.
-    pub edge: String,
+    pub name: String,
+    /// The operator that writes to it.
+    pub writer: String,
     pub kind: SinkKind,
-    /// The entry of a case's `set` with which it gets hardly any outputs.
-    pub throttled: String,
 }
 
 /// Whether a sink commits its outputs with the checkpoints.
@@ -158,10 +157,11 @@ pub fn job(settings: &mut Settings, deployment: &Deployment) -> Job {
              so there are cases for both. An exactly-once sink shows output only at checkpoints.",
         );
     }
-    let edges = deployment.sinks.iter().map(|sink| &sink.edge);
-    let edges: String = edges.map(|edge| line(&quoted(edge), &buffer, "buffer timeout")).collect();
+    let edges = deployment.sinks.iter().map(|sink| format!("{} -> {}", sink.writer, sink.name));
+    let edges: String = edges.map(|edge| line(&quoted(&edge), &buffer, "buffer timeout")).collect();
     let tables = [
-        "# Flink drops no record that it gets twice.\n[protection]\ndedup = \"off\"\n\n\
+        "# Flink does not save watermarks in its checkpoints.\n[source]\nrestore_watermarks = false\n\n\
+         # Flink drops no record that it gets twice.\n[protection]\ndedup = \"off\"\n\n\
          # A KafkaSink with EXACTLY_ONCE and a read_committed reader, unless a case differs.\n\
          [sink]\nkind = \"transactional\"\nreads = \"every-write\"\n\
          # transaction_timeout = \"15m\"        # its transaction.timeout.ms\n\n[network]\n",
@@ -248,8 +248,8 @@ fn storage(deployment: &Deployment) -> String {
         + &restore_hint(RESTORE_MB_PER_S)
 }
 
-/// For each kind of sink, a kill and a pause of a TaskManager, and a kill of the JobManager.
-/// `is_exact` says whether the state is exact.
+/// A kill and a pause of a TaskManager, and a kill of the JobManager. If the kind of some sink is
+/// unknown, they come once for each kind. `is_exact` says whether the state is exact.
 fn cases(
     deployment: &Deployment,
     is_exact: bool,
@@ -264,23 +264,26 @@ fn cases(
     };
     let pause = "# The JobManager waits for heartbeat.timeout.\npause";
     let mut cases = Vec::new();
-    for kind in [SinkKind::Transactional, SinkKind::Plain] {
-        // A scenario has one kind of sink, so the case throttles those of the other kind.
+    let has = |kind| deployment.sinks.iter().any(|sink| sink.kind == kind);
+    let usual_kinds: &[SinkKind] = match (has(SinkKind::Unknown), has(SinkKind::Transactional)) {
+        (true, _) => &[SinkKind::Transactional, SinkKind::Plain],
+        (false, true) => &[SinkKind::Transactional],
+        (false, false) => &[SinkKind::Plain],
+    };
+    for &kind in usual_kinds {
         let is_other = |sink: &&Sink| ![SinkKind::Unknown, kind].contains(&sink.kind);
-        let others = deployment.sinks.iter().filter(is_other);
-        let throttled: Vec<String> = others.map(|sink| sink.throttled.clone()).collect();
-        if throttled.len() == deployment.sinks.len() {
-            continue;
-        }
+        let others: Vec<&Sink> = deployment.sinks.iter().filter(is_other).collect();
         let is_transactional = kind == SinkKind::Transactional;
-        let guarantee = if is_transactional && is_exact {
+        // The strategy's own claim holds each transactional sink to exactly once.
+        let guarantee = if is_transactional && is_exact && others.is_empty() {
             Guarantee::ExactlyOnce
         } else {
             Guarantee::AtLeastOnce
         };
-        let name = match (is_transactional, throttled.is_empty()) {
-            (true, false) => "committing sinks",
-            (false, false) => "plain sinks",
+        let name = match (is_transactional, others.is_empty()) {
+            (true, false) if usual_kinds.len() == 1 => "mixed sinks",
+            (true, false) => "unknown sinks commit",
+            (false, false) => "unknown sinks are plain",
             (true, true) if is_exact => "exactly once",
             (true, true) => "at least once, transactions",
             (false, true) => "at least once",
@@ -288,19 +291,19 @@ fn cases(
         for (what, fault, silence) in [("killed", kill, None), ("paused", pause, Some(silence))] {
             cases.push(Case {
                 name: format!("{name}, {what}"),
-                set: [differences(kind, silence), throttled.clone()].concat(),
+                set: differences(kind, &others, silence),
                 guarantee,
                 fault: format!("{fault} = {{ node = [{}] }}", nodes.join(", ")),
                 lasts: None,
             });
         }
-        let mut set = differences(kind, None);
+        let mut set = differences(kind, &others, None);
         if silence.heartbeat > REGISTRATION {
             set.push(format!("\"timing.heartbeat\" = {}", time(REGISTRATION)));
         }
         cases.push(Case {
             name: format!("{name}, {}", job_manager.name),
-            set: [set, throttled].concat(),
+            set,
             guarantee,
             fault: "# It lasts until another JobManager leads, which then restarts all tasks.\n\
                     power-loss = { node = \"coordinator\" }"
@@ -311,14 +314,21 @@ fn cases(
     cases
 }
 
-/// What a case sets differently from a kill with a transactional sink. A pause has a `silence`.
-fn differences(kind: SinkKind, silence: Option<Detection>) -> Vec<String> {
+/// What a case sets differently from a kill with transactional sinks. Its sinks have this `kind`, apart
+/// from the `others`. A pause has a `silence`.
+fn differences(kind: SinkKind, others: &[&Sink], silence: Option<Detection>) -> Vec<String> {
     let mut set = Vec::new();
     let mut redirect = WITH_TRANSACTIONS;
     if kind == SinkKind::Plain {
         set.push("\"sink.kind\" = \"append\"".to_string());
-        redirect = DEPLOYMENT;
+        if others.is_empty() {
+            redirect = DEPLOYMENT;
+        }
     }
+    let other_kind = if kind == SinkKind::Plain { "transactional" } else { "append" };
+    set.extend(
+        others.iter().map(|sink| format!("\"sinks.{}.kind\" = \"{other_kind}\"", sink.name)),
+    );
     if let Some(silence) = silence {
         set.push(format!("\"timing.misses\" = {}", silence.misses));
         redirect += silence.rest;

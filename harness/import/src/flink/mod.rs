@@ -19,7 +19,7 @@ pub(super) use version::Version;
 
 use super::scenario::INSTANCES_MAX;
 use super::settings::{Names, Settings};
-use super::stand_in::{SINK_EDGE, StandIn};
+use super::stand_in::{SINK, StandIn, WRITER};
 use super::{Engine, Translation};
 use aftermath_tables::diagnostic::Diagnostic;
 use containers::PARALLELISM;
@@ -59,9 +59,9 @@ fn translate(
         has_idle_worker: has_idle_worker(settings, found.task_managers, slots, parallelism),
         is_joined_by_committer: false,
         sinks: vec![Sink {
-            edge: SINK_EDGE.to_string(),
+            name: SINK.to_string(),
+            writer: WRITER.to_string(),
             kind: SinkKind::Unknown,
-            throttled: String::new(),
         }],
         storage: String::new(),
         catch_up: 0,

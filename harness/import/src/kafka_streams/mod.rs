@@ -11,7 +11,7 @@ mod variables;
 use super::durations::{MINUTE, SECOND};
 use super::scenario::{Case, Detection, Guarantee, Job, line, quoted, time};
 use super::settings::{Names, Settings};
-use super::stand_in::{SINK_EDGE, StandIn, restore_hint};
+use super::stand_in::{SINK, StandIn, WRITER, restore_hint};
 use super::{Engine, Translation};
 use aftermath_tables::diagnostic::Diagnostic;
 use std::ops::RangeInclusive;
@@ -254,7 +254,11 @@ fn at_least_once(settings: &mut Settings) -> String {
         "# Kafka Streams drops no record that it gets twice.\n[protection]\ndedup = \"off\"\n\n\
          # The state goes to its changelog with each input, and the offsets with each commit.\n\
          [strategy]\nchangelog = \"yes\"\n\n[sink]\nreads = \"every-write\"\n\n[network.edges]\n",
-        &line(&quoted(SINK_EDGE), &format!("{{ buffer = {} }}", time(linger)), "linger.ms"),
+        &line(
+            &quoted(&format!("{WRITER} -> {SINK}")),
+            &format!("{{ buffer = {} }}", time(linger)),
+            "linger.ms",
+        ),
         "\n[storage]\n",
         &line("latency", &time(linger + 5), "the changelog has the same producer"),
     ]
@@ -263,8 +267,8 @@ fn at_least_once(settings: &mut Settings) -> String {
 
 fn cases(guarantee: Guarantee) -> Vec<Case> {
     let lost = "# The group does not notice closed connections, and waits for the session.\n\
-                machine-loss = { node = \"any\" }";
-    let faults = [("killed", lost), ("paused", "pause = { node = \"any\" }")];
+                machine-loss = { node = \"count\" }";
+    let faults = [("killed", lost), ("paused", "pause = { node = \"count\" }")];
     let case = |(name, fault): (&str, &str)| Case {
         name: name.to_string(),
         set: Vec::new(),

@@ -70,8 +70,7 @@ impl Findings<'_> {
                 .measured(format!("The output of {names} has no committer, so no transactions."));
             if of_kind(SinkKind::Transactional).is_some() {
                 settings.caution(format!(
-                    "The job is not exactly once, because {names} writes without transactions. \
-                     Each case is about one kind of sink."
+                    "The job is not exactly once, because {names} writes without transactions."
                 ));
             }
         }

@@ -8,7 +8,6 @@
 use super::flows::{self, Flow};
 use super::responses::Shipping;
 use super::stages::{self, Input, Stage};
-use crate::flink::SinkKind;
 use crate::scenario::INSTANCES_MAX;
 use aftermath_systems::plan::OutputPaths;
 use std::collections::BTreeSet;
@@ -233,11 +232,7 @@ fn kind(stages: &[Stage], flows: &[Flow], index: usize) -> Kind {
         }
     }
     let is_keyed = stages[index].inputs.iter().any(|input| input.shipping == Shipping::Hash);
-    // The cases of a job with several kinds of sink put filters before some of them.
-    let has = |kind| stages.iter().flat_map(|stage| &stage.sinks).any(|sink| sink.kind == kind);
-    let kinds = [SinkKind::Unknown, SinkKind::Transactional, SinkKind::Plain];
-    let is_mixed = kinds.into_iter().filter(|kind| has(*kind)).count() > 1;
-    if is_mixed || downstream.iter().any(|later| flows[*later].highest_value.is_some()) {
+    if downstream.iter().any(|later| flows[*later].highest_value.is_some()) {
         Kind::Filter(flows::VALUES + 1)
     } else if is_keyed && has_one_source(stages, index) {
         Kind::Count
@@ -299,6 +294,7 @@ mod tests {
     //! These jobs have shapes that the recorded responses of tests/cli/flink_import lack.
 
     use super::*;
+    use crate::flink::SinkKind;
     use stages::Sink;
 
     fn source(parallelism: u64, rate: f64) -> Stage {

@@ -155,15 +155,15 @@ fn definitions(job: &StandIn, operator: &Operator, takes_the_rest: bool) -> Stri
         };
         text += &format!("{source} = {{ kind = \"source\"{rate} }}\n");
     }
-    text += &format!("{name} = {}\n", definition(job, operator, operator.kind));
+    text += &format!("{name} = {}\n", definition(job, operator));
     if let Some(sink) = &operator.sink {
         text += &format!("{sink} = {{ kind = \"sink\", from = \"{name}\" }}\n");
     }
     text
 }
 
-/// The inline table of an operator, if it has this kind.
-fn definition(job: &StandIn, operator: &Operator, kind: Kind) -> String {
+/// The inline table of an operator.
+fn definition(job: &StandIn, operator: &Operator) -> String {
     let mut senders = Vec::new();
     let mut partitions = Vec::new();
     if let Some(source) = &operator.source {
@@ -174,7 +174,7 @@ fn definition(job: &StandIn, operator: &Operator, kind: Kind) -> String {
         senders.push(&job.operators[input.from].name);
         partitions.push(if *is_forwarded { "forward" } else { "key" });
     }
-    let kind = match kind {
+    let kind = match operator.kind {
         Kind::Filter(below) => format!("\"filter\", below = {below}"),
         Kind::Count => "\"count\"".to_string(),
         Kind::Map => "\"map\"".to_string(),
@@ -184,22 +184,14 @@ fn definition(job: &StandIn, operator: &Operator, kind: Kind) -> String {
     format!("{{ kind = {kind}, from = {from}, partition = {partition} }}")
 }
 
-/// The sinks of the scenario. The operator before one has no other reader, so a case can reduce the
-/// sink to a trickle of 1 %, while the operator keeps its load and its state. A sink without any
-/// output would make the run inconclusive.
+/// The sinks of the scenario.
 pub fn sinks(job: &StandIn) -> Vec<Sink> {
     let mut sinks = Vec::new();
     for operator in &job.operators {
         let (Some(sink), [measured]) = (&operator.sink, &operator.stage.sinks[..]) else {
             continue;
         };
-        let name = &operator.name;
-        let narrow = definition(job, operator, Kind::Filter(2));
-        sinks.push(Sink {
-            edge: format!("{name} -> {sink}"),
-            kind: measured.kind,
-            throttled: format!("\"pipeline.operators.{name}\" = {narrow}"),
-        });
+        sinks.push(Sink { name: sink.clone(), writer: operator.name.clone(), kind: measured.kind });
     }
     sinks
 }

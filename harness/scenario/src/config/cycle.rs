@@ -97,9 +97,10 @@ impl RunConfig {
         let cycle = self.cycle_ns();
         let checkpoints = cycle.div_ceil(self.cluster.timing.interval.ns());
         let closes = self.window_closes().into_iter().map(|(period, _)| cycle.div_ceil(period));
-        let jumps = match self.cluster.sink.kind {
-            SinkKind::Transactional => checkpoints.saturating_mul(2),
-            SinkKind::Append => closes.fold(checkpoints, u64::saturating_add),
+        let jumps = if self.has_sink(SinkKind::Transactional) {
+            checkpoints.saturating_mul(2)
+        } else {
+            closes.fold(checkpoints, u64::saturating_add)
         };
         (jumps.clamp(*JUMPS.start(), *JUMPS.end()) * STEPS_OF_JUMP) as usize
     }

@@ -12,7 +12,8 @@
 
 use super::{Case, FaultAt, FaultConfig, FaultPlace, InputConfig, MonthlyRate, RunConfig, Target};
 use crate::regions::coordinator_name;
-use aftermath_systems::dataflow::VertexRole;
+use aftermath_systems::claim::FaultKind;
+use aftermath_systems::protocol::Nanos;
 
 /// The node that stands for each machine, unless an operator has this name.
 pub const ANY: &str = "any";
@@ -20,7 +21,7 @@ pub const ANY: &str = "any";
 /// With this many evenly drawn keys for each, the instances of an operator are alike.
 const KEYS_OF_ALIKE_INSTANCE: u64 = 20;
 
-/// The machines that [`ANY`] stands for. Sources and sinks are never among them.
+/// The machines that [`ANY`] stands for.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub enum Reach {
     #[default]
@@ -113,6 +114,10 @@ impl RunConfig {
                 && let Some(target) = &failure.target
             {
                 fault.place = FaultPlace::nodes(vec![target.clone()]);
+                let stops = fault.kind().kills() || fault.kind() == FaultKind::Pause;
+                if stops && self.is_source_or_sink(&target.operator) {
+                    fault.for_ns = Some(self.failover_of_ends(fault.for_ns));
+                }
                 if let FaultAt::Stepped { any_instance, .. } = &mut fault.at {
                     *any_instance = Some(failure.instances > 1);
                 }
@@ -122,6 +127,18 @@ impl RunConfig {
             }
         }
         RunConfig { faults, failure: Some(failure), ..self.clone() }
+    }
+
+    fn is_source_or_sink(&self, name: &str) -> bool {
+        self.graph.find(name).is_some_and(|spec| !spec.is_task())
+    }
+
+    /// For how long a source or sink is down when [`ANY`] machine is for `for_ns`. Brokers and
+    /// databases have replicas of their own, which are taken to notice a failure as fast as the job.
+    fn failover_of_ends(&self, for_ns: Option<Nanos>) -> Nanos {
+        let timing = &self.cluster.timing;
+        let detection = timing.heartbeat.ns().saturating_mul(timing.misses);
+        for_ns.map_or(detection, |for_ns| for_ns.min(detection))
     }
 
     /// The same faults as plain ones, if the configuration is that of one failure.
@@ -164,7 +181,7 @@ impl RunConfig {
         for spec in &self.graph.operators {
             let name = spec.name;
             let is_protected = self.protect.iter().any(|protected| protected == name);
-            if !matches!(spec.build(), VertexRole::Task(_))
+            if (!spec.is_task() && fault.kind().is_of_storage())
                 || (reach == Reach::Protected && !is_protected)
             {
                 continue;

@@ -19,6 +19,7 @@ pub use drawn::Draws;
 pub use failures::{ANY, Coordinators, Failure, Reach};
 pub use service::{AnyCase, ClusterSource, Generated, Kind, ServiceCase, ServiceConfig};
 
+use crate::sections::SinkKind;
 use aftermath_core::Registry;
 use aftermath_core::claims::Claims;
 use aftermath_core::units::Share;
@@ -213,6 +214,11 @@ impl RunConfig {
     pub fn strategy_of(&self, operator: &str) -> (StrategyEntry, &Options) {
         let own = self.mixture.get(operator).map(|mixed| (mixed.strategy, &mixed.options));
         own.unwrap_or((self.strategy, &self.strategy_options))
+    }
+
+    /// Whether any sink is of this kind.
+    pub fn has_sink(&self, kind: SinkKind) -> bool {
+        self.graph.sinks().any(|name| self.cluster.sink_named(name).kind == kind)
     }
 
     /// The configuration of its reference run.

@@ -4,7 +4,7 @@
 use crate::config::{ANY, Mixed};
 use crate::pipeline::Dataflow;
 use crate::regions::{coordinator_name, regions};
-use crate::sections::SinkKind;
+use crate::sections::{Cluster, SinkKind};
 use aftermath_core::Registry;
 use aftermath_systems::endpoints::{Source, Transactional};
 use aftermath_systems::options::Options;
@@ -19,8 +19,9 @@ pub struct FaultContext<'a> {
     pub flow: &'a Dataflow,
     /// Additional replicas of protected operators.
     pub spares: u16,
-    pub sink: SinkKind,
-    /// The sinks that can fail: those that commit with writers which roll back.
+    pub cluster: &'a Cluster,
+    /// The sinks with a process and a disk that can fail: those that commit with writers which roll
+    /// back. The others can only be slow or out of reach.
     pub fallible_sinks: Vec<&'static str>,
     pub tick_ns: Nanos,
     /// How long the stream is, if that is known, ns.
@@ -64,7 +65,7 @@ impl FaultContext<'_> {
             let is_sink = matches!(flow.role(edge.to), Some(VertexRole::Sink));
             let writer = || used(edge.from).map(|(entry, options)| (entry.build)(options));
             if is_sink
-                && self.sink == SinkKind::Transactional
+                && self.cluster.sink_named(edge.to).kind == SinkKind::Transactional
                 && writer().is_none_or(|strategy| !strategy.commits_positions())
             {
                 self.fallible_sinks.push(edge.to);

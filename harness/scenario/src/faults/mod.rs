@@ -89,6 +89,19 @@ fn fault(settings: &Settings, number: usize, context: &FaultContext) -> Option<F
         settings.key_error(&offending, Problem::new(error.message).help(error.hint));
         return None;
     }
+    let has_no_disk = |name: &&str| {
+        context.flow.graph.sinks().any(|sink| sink == *name)
+            && !context.fallible_sinks.contains(name)
+    };
+    if said.kind().is_of_storage()
+        && let Some(sink) = said.place.names().find(has_no_disk)
+    {
+        let help = "only a transactional sink under `checkpoint-rollback` has one; try \
+                    `slow-node` or `process-crash`";
+        let wrong = Problem::new(format!("`{sink}` has no simulated disk")).help(help);
+        settings.error(&format!("{path}.{}.node", feature.name()), wrong);
+        return None;
+    }
     let mut at = at?;
     if let FaultAt::Stepped { any_instance: any_instance @ None, .. } = &mut at {
         let node = settings.text(&format!("{path}.{}.node", said.settings.entry().name));

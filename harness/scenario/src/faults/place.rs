@@ -3,7 +3,6 @@
 use super::FaultContext;
 use crate::config::{FaultPlace, LinkEnd, Target};
 use crate::regions::coordinator_name;
-use crate::sections::SinkKind;
 use crate::settings::Settings;
 use crate::values::{Machine, OneOrMore};
 use aftermath_core::faults::Place;
@@ -64,11 +63,8 @@ pub fn reject_groups(settings: &Settings, path: &str, backend: &str) {
 fn nodes(settings: &Settings, path: &str, targets: &[Target], context: &FaultContext) -> bool {
     let machines = |name| usize::from(context.flow.instances(name) * context.replicas(name));
     let vertices = context.flow.topology.vertices.iter();
-    let sources = vertices.filter(|vertex| matches!(vertex.role, VertexRole::Source));
-    let fallible = context.flow.tasks().chain(sources.map(|vertex| vertex.name));
     let coordinators = context.coordinators * usize::from(context.coordinator_replicas);
-    let there_are =
-        fallible.map(machines).sum::<usize>() + coordinators + context.fallible_sinks.len();
+    let there_are = vertices.map(|vertex| machines(vertex.name)).sum::<usize>() + coordinators;
     if there_are < targets.len() {
         let message =
             format!("{} machines are targeted, but only {there_are} can fail", targets.len());
@@ -127,8 +123,7 @@ pub fn machines(end: &LinkEnd, context: &FaultContext) -> Vec<(u16, u16)> {
     .collect()
 }
 
-/// The machines that the text at a path names. `fails`: the fault is in the machine itself, which
-/// cannot be that of a sink that does not commit.
+/// The machines that the text at a path names. `fails`: the fault is in the machine itself.
 pub fn machine(
     settings: &Settings,
     path: &str,
@@ -167,27 +162,10 @@ fn no_machine(
 ) -> Option<Problem> {
     let flow = context.flow;
     let operator = end.operator.as_str();
-    match role {
-        None => {
-            let message = format!("pipeline `{}` has no operator `{operator}`", flow.pipeline.name);
-            let tasks = flow.tasks().filter(|_| fails);
-            let all = flow.topology.vertices.iter().map(|v| v.name).filter(|_| !fails);
-            return Some(Problem {
-                message,
-                help: suggest(operator, tasks.chain(all), "operators"),
-            });
-        }
-        Some(VertexRole::Sink) if fails && !context.fallible_sinks.contains(&operator) => {
-            let help = if context.sink == SinkKind::Append {
-                "a plain sink writes each output in one atomic, durable step; only a \
-                 transactional sink can fail: write `sink.kind = \"transactional\"`"
-            } else {
-                "a sink can fail only if its writers roll back: restrict the case with \
-                 strategies = [\"checkpoint-rollback\"]"
-            };
-            return Some(Problem::new(format!("`{operator}` cannot fail")).help(help));
-        }
-        Some(_) => {}
+    if role.is_none() {
+        let message = format!("pipeline `{}` has no operator `{operator}`", flow.pipeline.name);
+        let names = flow.topology.vertices.iter().map(|vertex| vertex.name);
+        return Some(Problem { message, help: suggest(operator, names, "operators") });
     }
     if numbers.len() > 2 || numbers.iter().any(Option::is_none) {
         let help = if fails {

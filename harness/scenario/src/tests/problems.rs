@@ -13,7 +13,7 @@ generated = { tuples = 1000, keys = 10 }
 hartbeat = "100ms"
 interval = 250
 [[fault]]
-machine-loss = { node = "sink" }
+machine-loss = { node = "snik" }
 at = "2s"
 "#;
     let expected = r#"error: the seed range is empty
@@ -44,12 +44,12 @@ error: `timing.interval` must be a duration, not an integer
    |            ^^^
    = help: write it as a string with its unit: "250ms"
 
-error: `sink` cannot fail
+error: pipeline `keyed-count` has no operator `snik`
   --> test.toml:12:25
    |
-12 | machine-loss = { node = "sink" }
+12 | machine-loss = { node = "snik" }
    |                         ^^^^^^
-   = help: a plain sink writes each output in one atomic, durable step; only a transactional sink can fail: write `sink.kind = "transactional"`
+   = help: did you mean `sink`?
 "#;
     assert_eq!(read(text).map(|_| ()), Err(expected.to_string()));
 }

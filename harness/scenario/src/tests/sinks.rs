@@ -44,5 +44,5 @@ fn a_sink_that_commits_can_fail_at_its_points() {
     let scenario = good(transactional("checkpoint-rollback", crash));
     assert_eq!(target(&scenario.cases[0].config.faults[0]).operator, "sink");
     let appends = format!("strategies = [\"checkpoint-rollback\"]\n{MINIMAL}{crash}");
-    wrong(read(&appends), &["`sink` cannot fail"]);
+    wrong(read(&appends), &["unknown point `output-prepared`"]);
 }

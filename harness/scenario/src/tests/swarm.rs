@@ -170,8 +170,8 @@ fn several_machines_are_one_fault() {
         ("[\"count\", 7]", "must be a string, not an integer"),
         ("7", "must be a string, not an integer"),
         (
-            "[\"count\", \"count\", \"count\", \"count\", \"count\", \"count\"]",
-            "6 machines are targeted, but only 5 can fail",
+            "[\"count\", \"count\", \"count\", \"count\", \"count\", \"count\", \"count\"]",
+            "7 machines are targeted, but only 6 can fail",
         ),
     ] {
         let text = wrong(fault(node), &[expected]);

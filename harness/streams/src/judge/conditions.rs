@@ -10,14 +10,17 @@ use crate::plan::reach::{longest_buffer_ns, operators_hit, span_ns, undisturbed}
 use crate::world::Ended;
 use crate::world::run::RunLog;
 use aftermath_judge::lag::{lag, worst_lag};
-use aftermath_record::conditions::{Checkpoints, Conditions, HeldBack, Overload, Reader, Restarts};
+use aftermath_judge::outputs::Delivery;
+use aftermath_record::conditions::{
+    Checkpoints, Conditions, HeldBack, Overload, Reader, Restarts, SinkErrors,
+};
 use aftermath_record::record::Guarantee;
 use aftermath_scenario::sections::Reads;
 use aftermath_systems::claim::{Answer, FaultKind, Situation};
 use aftermath_systems::operator::Span;
 use aftermath_systems::plan::{Dedup, Feed, OperatorPlan, OperatorRole, Plan};
 use aftermath_systems::protocol::{Cause, Nanos, NodeId, OperatorId};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// A real store takes about a second to read this much.
 const LARGE_STATE_BYTES: u64 = 100_000_000;
@@ -54,7 +57,31 @@ pub fn conditions(case: &Comparison, observed: &Guarantee) -> Conditions {
         timeout_in_reach: None,
         latency_rise_ns: None,
         nuisances: None,
+        sinks: by_sink(case),
     }
+}
+
+/// The errors at each sink whose outputs the reference run predicts, if the sinks differ.
+fn by_sink(case: &Comparison) -> BTreeMap<String, SinkErrors> {
+    let plan = &case.run.plan;
+    if !plan.has_unlike_sinks() {
+        return BTreeMap::new();
+    }
+    let ledger = &case.ledger;
+    let errors = |sink: &OperatorId| {
+        let operator = plan.systems.operator(*sink);
+        let count = |outputs: &mut dyn Iterator<Item = &Delivery>| {
+            let own = outputs.filter(|output| output.route.sink == operator.instances[0].0);
+            own.count() as u64 * plan.systems.settings.scale
+        };
+        let errors = SinkErrors {
+            lost: count(&mut ledger.lost()),
+            duplicates: count(&mut ledger.duplicates().iter().copied()),
+            wrong: count(&mut ledger.wrong().chain(ledger.unexpected().iter().copied())),
+        };
+        (operator.name.clone(), errors)
+    };
+    plan.sinks.keys().filter(|sink| !case.is_judged_by_inputs(**sink)).map(errors).collect()
 }
 
 fn ppm(part: u64, whole: u64) -> u64 {
@@ -96,17 +123,15 @@ fn deduplicating_reader(case: &Comparison) -> Option<Reader> {
                 .iter()
                 .any(|(_, to)| is_sink(systems.operator_of(*to)) && !systems.commits(*to))
     });
-    match plan.reads {
-        Reads::Idempotent => {
-            let failed = case.failovers.iter().map(|failover| failover.node);
-            let mut recovered = failed.flat_map(|node| operators_hit(systems, node));
-            let has_copies = plan.intake.with(Mishap::Repeated).next().is_some();
-            (has_copies || is_redelivered_to_sink || recovered.any(repeats_to_sink))
-                .then_some(Reader::Idempotent)
-        }
-        Reads::Upsert => (!run.rewrites.is_empty()).then_some(Reader::Upsert),
-        Reads::EveryWrite | Reads::Uncommitted => None,
+    let failed = case.failovers.iter().map(|failover| failover.node);
+    let mut recovered = failed.flat_map(|node| operators_hit(systems, node));
+    let has_copies = plan.intake.with(Mishap::Repeated).next().is_some();
+    if plan.has_reader(Reads::Idempotent)
+        && (has_copies || is_redelivered_to_sink || recovered.any(repeats_to_sink))
+    {
+        return Some(Reader::Idempotent);
     }
+    (!run.rewrites.is_empty()).then_some(Reader::Upsert)
 }
 
 fn restarts(reference: &RunLog) -> Option<Restarts> {

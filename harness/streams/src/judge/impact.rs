@@ -82,6 +82,9 @@ fn effects(run: &RunLog, hit: &FaultHit, kind: FaultKind) -> Vec<String> {
             let fate = "delayed in an unavailable partition, whose source kept running";
             vec![some(hit.touched.items, "input", fate)]
         }
+        Effect::Link(_) if run.plan.faults[hit.fault].outage_of_sink.is_some() => {
+            vec![some(hit.touched.items, "write", "waited for the sink")]
+        }
         Effect::Link(effect) => vec![over_links(run, hit, effect)],
         Effect::Terminate { .. }
         | Effect::Command

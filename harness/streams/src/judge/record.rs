@@ -133,7 +133,8 @@ fn drawn_of(case: &Case, run: &RunLog) -> Option<String> {
 
 fn fault(run: &RunLog, facts: &FaultFacts, recovery: Option<Recovery>) -> Fault {
     let hit = facts.hit;
-    let entry = aftermath_core::faults::of(run.plan.written_fault(hit.fault).kind);
+    let written = run.plan.written_fault(hit.fault);
+    let entry = aftermath_core::faults::of(written.outage_of_sink.unwrap_or(written.kind));
     let effects = facts.reported();
     Fault {
         kind: entry.name.into(),

@@ -16,8 +16,8 @@ pub fn timeout_in_reach(
     reference: &RunLog,
     faults: &[Fault],
 ) -> Option<TimeoutInReach> {
-    let timeout_ns = run.plan.systems.settings.transaction_timeout;
-    if timeout_ns == 0 || lost_to_timeouts(run) > 0 {
+    let timeout_ns = run.plan.transaction_timeout()?;
+    if lost_to_timeouts(run) > 0 {
         return None;
     }
     let transaction_ns =

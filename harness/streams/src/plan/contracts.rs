@@ -33,6 +33,10 @@ pub(super) fn agree(
         _ => Demand::NONE,
     };
     let commits = commits(receiver, &config.cluster);
+    let flushes = matches!(receiver.role, OperatorRole::Sink)
+        && !commits
+        && region(sender).is_some()
+        && config.cluster.sink_named(&receiver.name).flush;
     let commits_positions = commits && assigned.of(&sender.name).commits_positions();
     // No checkpoint is ahead of such a sink, so a successor computes all that it lacks.
     let output = if commits_positions {
@@ -62,15 +66,30 @@ pub(super) fn agree(
         dedup: dedup(receiver, &config.cluster),
         commits,
         commits_positions,
+        flushes,
+        source_barriers: false,
         fences: fences(receiver, &config.cluster),
         piggyback_bytes: piggyback(sender).min(piggyback(receiver)).saturating_mul(config.scale),
+    }
+}
+
+/// Lets sources send barriers to the tasks that have several channels. With one channel there is
+/// nothing to align, and the coordinator's trigger stands for the barrier.
+pub(super) fn add_source_barriers(plan: &mut Plan, assigned: &Assignment) {
+    for number in 0..plan.edges.len() {
+        let edge = &plan.edges[number];
+        let receiver = plan.operator(edge.to);
+        plan.edges[number].contract.source_barriers =
+            matches!(plan.operator(edge.from).role, OperatorRole::Source)
+                && plan.instance(receiver.instances[0]).inputs.len() > 1
+                && assigned.of(&receiver.name).built_in().awaits_source_barriers();
     }
 }
 
 /// Who drops the duplicates that this operator is sent.
 fn dedup(receiver: &OperatorPlan, cluster: &Cluster) -> Dedup {
     let between_operators = cluster.protection.dedup;
-    match (&receiver.role, cluster.sink.reads) {
+    match (&receiver.role, cluster.sink_named(&receiver.name).reads) {
         // Its writers tell it where they continue, so they need not ask.
         (OperatorRole::Sink, Reads::Idempotent) if commits(receiver, cluster) => Dedup::Receiver,
         (OperatorRole::Sink, Reads::Idempotent) => between_operators.max(Dedup::Receiver),
@@ -80,12 +99,13 @@ fn dedup(receiver: &OperatorPlan, cluster: &Cluster) -> Dedup {
 }
 
 fn commits(receiver: &OperatorPlan, cluster: &Cluster) -> bool {
-    matches!(receiver.role, OperatorRole::Sink) && cluster.sink.kind == SinkKind::Transactional
+    matches!(receiver.role, OperatorRole::Sink)
+        && cluster.sink_named(&receiver.name).kind == SinkKind::Transactional
 }
 
 /// Whether an operator or sink refuses what a replaced leader still sends.
 fn fences(receiver: &OperatorPlan, cluster: &Cluster) -> bool {
-    match cluster.sink.fencing {
+    match cluster.sink_named(&receiver.name).fencing {
         Some(of_sink) if matches!(receiver.role, OperatorRole::Sink) => of_sink,
         _ => cluster.protection.fencing,
     }

@@ -4,6 +4,7 @@
 //! | file | part |
 //! |---|---|
 //! | `topology`, `contracts` | operators, instances, machines, channels; edge contracts |
+//! | `added_state` | state that is modelled only by its size |
 //! | `windows` | how long sessions last, and where partial windows get past deduplication |
 //! | `workload`, `sample` | the inputs and their instants; a balanced sample of the keys |
 //! | `schedule`, `swarm` | the faults: written in the scenario, or drawn as a whole from the seed |
@@ -13,6 +14,7 @@
 //! | `limits` | how large the run may get |
 //! | `reach` | the operators that a fault concerns, for the claims of their strategies |
 
+pub(crate) mod added_state;
 mod contracts;
 mod hops;
 pub(crate) mod intake;
@@ -34,9 +36,10 @@ pub(crate) use schedule::{at_instant, still_bound};
 use aftermath_core::faults::{Effect, LinkEffect, StorageEffect};
 use aftermath_core::seed::Seed;
 use aftermath_core::sorting::sort;
+use aftermath_judge::outputs::Delivery;
 use aftermath_judge::plan::swarm::Drawn;
 use aftermath_scenario::config::RunConfig;
-use aftermath_scenario::sections::{Reads, Storage};
+use aftermath_scenario::sections::{Reads, Sink as SinkSettings, Storage};
 use aftermath_systems::claim::{Answer, Situation};
 use aftermath_systems::context::Cx;
 use aftermath_systems::endpoints::{Sink, SourceLog, Transactional};
@@ -72,8 +75,8 @@ pub struct RunPlan {
     /// The tuples that a channel holds before its sender is blocked; 0: unbounded.
     pub credits: u64,
     pub storage: Storage,
-    /// What a reader of the outputs sees.
-    pub reads: Reads,
+    /// The settings of each sink.
+    pub sinks: BTreeMap<OperatorId, SinkSettings>,
     /// By start; a reference run has none.
     pub faults: Vec<PlannedFault>,
     /// What the faults do to the inputs before they enter the job.
@@ -247,6 +250,10 @@ impl RunPlan {
             OperatorRole::Sink => None,
         });
         let strategies = strategies.collect();
+        let operators = (0..).map(OperatorId).zip(&systems.operators);
+        let sinks = operators.filter(|(_, it)| matches!(it.role, OperatorRole::Sink));
+        let sinks = sinks.map(|(id, it)| (id, config.cluster.sink_named(&it.name).clone()));
+        let sinks = sinks.collect();
         let network = &config.cluster.network;
         let mut plan = RunPlan {
             strategies,
@@ -259,7 +266,7 @@ impl RunPlan {
             bandwidth_bytes_per_s: network.bandwidth_bytes_per_s,
             credits: network.credits,
             storage: config.cluster.storage.clone(),
-            reads: config.cluster.sink.reads,
+            sinks,
             drain_within_ns: 0,
             limits: Limits::of(config),
             trace_from: 0,
@@ -347,6 +354,38 @@ impl RunPlan {
         let count = |mishap| self.intake.with(mishap).map(|(_, times)| times.len()).sum::<usize>();
         let delivered = self.systems.workload.tuples().count();
         (delivered + count(Mishap::Skipped) - count(Mishap::Repeated)) as u64
+    }
+
+    /// Whether some sink is read in this way.
+    pub fn has_reader(&self, reads: Reads) -> bool {
+        self.sinks.values().any(|sink| sink.reads == reads)
+    }
+
+    /// How the sink of an output is read.
+    pub(crate) fn reader_of(&self, output: &Delivery) -> Reads {
+        self.sinks[&self.systems.instance(InstanceId(output.route.sink)).operator].reads
+    }
+
+    /// Whether the sinks differ in what they do with the outputs of a recovery.
+    pub(crate) fn has_unlike_sinks(&self) -> bool {
+        let mut manners = self.sinks.values().map(|sink| (sink.kind, sink.flush, sink.reads));
+        manners.next().is_some_and(|first| manners.any(|other| other != first))
+    }
+
+    /// Whether a channel leads from a region to a sink for which its checkpoints do not wait.
+    pub(crate) fn may_lose_writes(&self, channel: ChannelId) -> bool {
+        let systems = &self.systems;
+        let planned = systems.channel(channel);
+        let edge = systems.edge(planned.edge);
+        systems.instance(planned.from).region.is_some()
+            && self.sinks.contains_key(&edge.to)
+            && !(edge.contract.flushes || edge.contract.commits)
+    }
+
+    /// The shortest timeout of the transactions of any sink, ns.
+    pub(crate) fn transaction_timeout(&self) -> Option<Nanos> {
+        let timeouts = self.sinks.keys().map(|id| self.systems.operator(*id).transactions.timeout);
+        timeouts.filter(|timeout| *timeout > 0).min()
     }
 
     /// When the stream ends without faults, ns. Redelivered inputs may come after that.

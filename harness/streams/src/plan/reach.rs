@@ -56,17 +56,23 @@ pub fn operators_hit(systems: &Plan, node: NodeId) -> Vec<OperatorId> {
 
 /// The situation of an operator that loses a machine while nothing else fails.
 pub fn undisturbed(systems: &Plan, id: OperatorId) -> Situation {
+    undisturbed_towards(systems, id, None)
+}
+
+/// The same as one sink sees it, or as all do.
+pub fn undisturbed_towards(systems: &Plan, id: OperatorId, sink: Option<OperatorId>) -> Situation {
     // A source or sink is no function of its inputs, and has no state.
     let operator = systems.operator(id).operator();
+    let is_seen = |edge: &EdgePlan| sink.is_none_or(|sink| leads_to(systems, edge.to, sink));
     let outputs = systems.operator(id).outputs.iter().map(|edge| systems.edge(*edge));
     // Operators of a region are rolled back together, so they cause each other no duplicates.
-    let leaving = outputs.filter(|edge| !is_internal(systems, edge));
-    let dedup = leaving.map(|edge| match edge.contract {
+    let leaving = outputs.filter(|edge| !is_internal(systems, edge) && is_seen(edge));
+    let dedup = leaving.map(|edge| {
         // Such a sink aborts or drops what a successor computes again.
-        contract if contract.commits_positions && !systems.settings.reads_uncommitted => {
-            Dedup::Receiver
-        }
-        contract => contract.dedup,
+        let commits = edge.contract.commits_positions && hides_open_transactions(systems, edge);
+        // A task of a region drops what a restarted source sends again.
+        let is_of_source = operator.is_none() && number_of_region(systems, edge.to).is_some();
+        if commits || is_of_source { Dedup::Receiver } else { edge.contract.dedup }
     });
     Situation {
         fault: FaultKind::MachineLoss,
@@ -78,7 +84,7 @@ pub fn undisturbed(systems: &Plan, id: OperatorId) -> Situation {
         overtaken: false,
         downstream: downstream(systems, id),
         region_takes_duplicates: region_takes_duplicates(systems, id),
-        committed: committed(systems, id),
+        committed: committed(systems, id, &is_seen),
         expired: false,
         planted: systems.bug,
     }
@@ -94,31 +100,48 @@ fn is_internal(systems: &Plan, edge: &EdgePlan) -> bool {
     region.is_some() && region == number_of_region(systems, edge.to)
 }
 
-/// Whether an instance in the region of `id` has several inputs from that region, and processes
+/// Whether an instance in the region of `id` gets barriers on several channels, and processes
 /// duplicates.
 fn region_takes_duplicates(systems: &Plan, id: OperatorId) -> bool {
     let own = number_of_region(systems, id);
     let mut of_region = systems.instances.iter().filter(|i| own.is_some() && i.region == own);
     of_region.any(|instance| {
-        let internal = instance.inputs.iter().filter(|channel| systems.is_internal(**channel));
+        let aligned = instance.inputs.iter().filter(|channel| systems.brings_barriers(**channel));
         let takes = |channel: &ChannelId| systems.contract(*channel).dedup == Dedup::Off;
-        internal.clone().count() > 1 && internal.copied().any(|channel| takes(&channel))
+        aligned.clone().count() > 1 && aligned.copied().any(|channel| takes(&channel))
     })
 }
 
-/// Whether sinks commit all outputs of an operator, or of its region, before a reader sees them.
-fn committed(systems: &Plan, id: OperatorId) -> bool {
-    let region = |id| number_of_region(systems, id);
-    let own = region(id);
-    let outputs = &systems.operator(id).outputs;
-    let mut leaving = systems.edges.iter().filter(|e| region(e.from) == own && region(e.to) != own);
-    let commits = if own.is_some() {
-        leaving.all(|edge| edge.contract.commits)
-    } else {
-        !outputs.is_empty()
-            && outputs.iter().all(|edge| systems.edge(*edge).contract.commits_positions)
-    };
-    commits && !systems.settings.reads_uncommitted
+/// The edges by which outputs leave an operator, or its whole region.
+fn leaving(systems: &Plan, id: OperatorId) -> impl Iterator<Item = &EdgePlan> + Clone {
+    let own = number_of_region(systems, id);
+    systems.edges.iter().filter(move |edge| match own {
+        Some(_) => number_of_region(systems, edge.from) == own && !is_internal(systems, edge),
+        None => edge.from == id,
+    })
+}
+
+fn hides_open_transactions(systems: &Plan, edge: &EdgePlan) -> bool {
+    edge.contract.commits && !systems.operator(edge.to).transactions.reads_uncommitted
+}
+
+/// Whether sinks commit the outputs of an operator, or of its region, before a reader sees them. Only
+/// the edges count that `is_seen` accepts.
+fn committed(systems: &Plan, id: OperatorId, is_seen: &dyn Fn(&EdgePlan) -> bool) -> bool {
+    let is_in_region = number_of_region(systems, id).is_some();
+    let mut edges = leaving(systems, id).filter(|edge| is_seen(edge)).peekable();
+    edges.peek().is_some()
+        && edges.all(|edge| {
+            hides_open_transactions(systems, edge)
+                && (is_in_region || edge.contract.commits_positions)
+        })
+}
+
+/// Whether no checkpoint of an operator's region completes before the sinks have its outputs. A
+/// rollback then computes those again that were lost on their way.
+pub fn awaits_its_sinks(systems: &Plan, id: OperatorId) -> bool {
+    number_of_region(systems, id).is_some()
+        && leaving(systems, id).all(|edge| edge.contract.commits || edge.contract.flushes)
 }
 
 /// Whether an operator behind `id` depends on the order of its inputs.

@@ -12,7 +12,7 @@ use aftermath_scenario::config::{
 };
 use aftermath_scenario::values::PointName;
 use aftermath_systems::claim::FaultKind;
-use aftermath_systems::plan::Plan;
+use aftermath_systems::plan::{OperatorRole, Plan};
 use aftermath_systems::protocol::{InstanceId, Nanos, NodeId, SECOND};
 use std::collections::BTreeSet;
 
@@ -30,6 +30,9 @@ pub struct PlannedFault {
     pub draws: Option<u64>,
     /// Whether it is the one of several [failures](RunConfig::failures) that the run tries.
     pub is_tried: bool,
+    /// The kind that the scenario names, if the fault is the crash of a sink that loses nothing by it.
+    /// The writers of such a sink keep their writes until it is back, as they do in a partition.
+    pub outage_of_sink: Option<FaultKind>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -131,6 +134,12 @@ pub fn at_instant(plan: &Plan, fault: &FaultConfig, at: Nanos) -> Vec<PlannedFau
     let effect = fault.settings.effect();
     let trigger = trigger(plan, &fault.at);
     let planned = |(number, place): (u64, PlannedPlace)| {
+        let links = if fault.kind().kills() { links_of_durable_sink(plan, &place) } else { None };
+        let outage_of_sink = links.is_some().then(|| fault.kind());
+        let (kind, effect, place) = match links {
+            Some(links) => (FaultKind::Partition, Effect::Link(LinkEffect::Cut), links),
+            None => (fault.kind(), effect, place),
+        };
         let for_ns = match (&place, effect) {
             (PlannedPlace::Node { .. }, _) => fault.for_ns,
             // A reset is over at once: the session connects again.
@@ -143,7 +152,7 @@ pub fn at_instant(plan: &Plan, fault: &FaultConfig, at: Nanos) -> Vec<PlannedFau
         let draws = fault.draws.map(|first| first.saturating_add(number));
         let trigger = trigger.clone();
         PlannedFault {
-            kind: fault.kind(),
+            kind,
             effect,
             place,
             at,
@@ -151,9 +160,23 @@ pub fn at_instant(plan: &Plan, fault: &FaultConfig, at: Nanos) -> Vec<PlannedFau
             trigger,
             draws,
             is_tried: fault.per_month.is_some(),
+            outage_of_sink,
         }
     };
     (0..).zip(places(plan, &fault.place)).map(planned).collect()
+}
+
+/// All links of a place, if it is a sink that has no open transactions to lose.
+fn links_of_durable_sink(plan: &Plan, place: &PlannedPlace) -> Option<PlannedPlace> {
+    let PlannedPlace::Node { instance, .. } = *place else { return None };
+    let sink = plan.instance(instance).replicas[0];
+    if !matches!(plan.operator_of(sink).role, OperatorRole::Sink) || plan.is_fallible_sink(sink) {
+        return None;
+    }
+    let writers = plan.neighbours(instance).into_iter().flat_map(|it| &plan.instance(it).replicas);
+    let mut pairs: Vec<_> = writers.flat_map(|writer| [(*writer, sink), (sink, *writer)]).collect();
+    sort(&mut pairs);
+    Some(PlannedPlace::Links { name: plan.node(sink).name.clone(), pairs })
 }
 
 fn trigger(plan: &Plan, at: &FaultAt) -> Option<Trigger> {

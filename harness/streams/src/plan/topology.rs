@@ -4,20 +4,19 @@
 //! their source's order. So one position per stream says which tuples have been received, also
 //! behind a shuffle.
 
-use super::{Assignment, contracts};
+use super::{Assignment, added_state, contracts};
 use crate::plan::transfer;
 use aftermath_core::seed::Seed;
 use aftermath_core::sorting::{sort, sort_by_key};
 use aftermath_scenario::config::{Rescaling, RunConfig};
 use aftermath_scenario::regions::{coordinator_name, regions};
-use aftermath_scenario::sections::{DuplicateCost, Reads};
+use aftermath_scenario::sections::{DuplicateCost, Reads, Sink, SinkKind};
 use aftermath_scenario::values::Span;
 use aftermath_systems::dataflow::Graph;
-use aftermath_systems::operators::Padded;
 use aftermath_systems::pipelines::{self, Connection, Topology, VertexRole};
 use aftermath_systems::plan::{
     ChannelPlan, EdgePlan, InstancePlan, NodePlan, OperatorPlan, OperatorRole, OutputPaths,
-    Partitioning, Plan, RegionPlan, Settings, Workload,
+    Partitioning, Plan, RegionPlan, Settings, Transactions, Workload,
 };
 use aftermath_systems::protocol::{
     ChannelId, EdgeId, InstanceId, Nanos, NodeId, OperatorId, StreamId,
@@ -64,10 +63,12 @@ pub(super) fn build(
         assigned.coordinated().map_or(1, |strategy| strategy.built_in().coordinators());
     add_regions(&mut plan, &regions, coordinators, config, seed);
     add_edges(&mut plan, &connections, config, assigned, seed);
+    contracts::add_source_barriers(&mut plan, assigned);
     plan.rescale = rescale(&plan, config);
     add_streams(&mut plan);
     if plan.pipeline == Graph::CUSTOM {
         plan.output_paths = OutputPaths::of(&plan);
+        add_stable_streams(&mut plan);
     }
     plan
 }
@@ -102,8 +103,6 @@ fn settings(config: &RunConfig) -> Settings {
         serialize_bytes_per_s: config.cluster.storage.serialize_bytes_per_s,
         scale: config.scale,
         duplicates_free: config.cluster.protection.duplicate_cost == DuplicateCost::Free,
-        transaction_timeout: config.cluster.sink.transaction_timeout.ns(),
-        reads_uncommitted: config.cluster.sink.reads == Reads::Uncommitted,
     }
 }
 
@@ -150,21 +149,20 @@ fn add_operators(
             });
         }
         let state_bytes = config.state_bytes.get(name).copied().unwrap_or(0);
+        let sink = matches!(vertex.role, VertexRole::Sink).then(|| config.cluster.sink_named(name));
         plan.operators.push(OperatorPlan {
             name: name.to_string(),
             role: match vertex.role {
                 VertexRole::Source => OperatorRole::Source,
-                VertexRole::Task(operator) if state_bytes > 0 => {
-                    let entries = state_bytes.div_ceil(plan.settings.entry_bytes);
-                    let share = config.state_changes.get(name).map_or(0, |share| share.0);
-                    let padded = Padded::new(operator, entries);
-                    OperatorRole::Task(Box::new(padded.changing(share, plan.settings.interval)))
+                VertexRole::Task(operator) => {
+                    OperatorRole::Task(added_state::padded(operator, name, config, plan))
                 }
-                VertexRole::Task(operator) => OperatorRole::Task(operator),
                 VertexRole::Sink => OperatorRole::Sink,
             },
-            service_ns: config.service_ns.get(name).copied().unwrap_or(0),
+            service_ns: config.service_ns.get(name).copied().unwrap_or(0)
+                + sink.map_or(0, Sink::lookup_ns),
             state_bytes,
+            transactions: sink.map(transactions).unwrap_or_default(),
             protected,
             instances,
             inputs: Vec::new(),
@@ -172,6 +170,17 @@ fn add_operators(
         });
     }
     topology.connections
+}
+
+fn transactions(sink: &Sink) -> Transactions {
+    match sink.kind {
+        SinkKind::Append => Transactions::default(),
+        SinkKind::Transactional => Transactions {
+            timeout: sink.transaction_timeout.ns(),
+            reads_uncommitted: sink.reads == Reads::Uncommitted,
+            commit_ns: sink.commit_time.ns(),
+        },
+    }
 }
 
 /// Gives each region a coordinator, on so many machines.
@@ -221,6 +230,7 @@ fn add_regions(
             role: OperatorRole::Coordinator,
             service_ns: 0,
             state_bytes: 0,
+            transactions: Transactions::default(),
             protected: false,
             instances: vec![instance],
             inputs: Vec::new(),
@@ -268,7 +278,8 @@ fn add_edges(
                 let channel = ChannelId(plan.channels.len() as u16);
                 let from = *sender;
                 let to = *receiver;
-                plan.channels.push(ChannelPlan { edge, from, to, streams: Vec::new() });
+                let (streams, stable_streams) = Default::default();
+                plan.channels.push(ChannelPlan { edge, from, to, streams, stable_streams });
                 plan.instances[sender.index()].outputs.push(channel);
                 plan.instances[receiver.index()].inputs.push(channel);
             }
@@ -307,6 +318,21 @@ fn add_streams(plan: &mut Plan) {
         }
         plan.instances[index].streams = streams;
         plan.instances[index].later_streams = later_streams;
+    }
+}
+
+/// Behind a window, lets the first stream of each path stand for the others.
+fn add_stable_streams(plan: &mut Plan) {
+    if !plan.graph.operators.iter().any(|spec| spec.is_window_of_pairs()) {
+        return;
+    }
+    let firsts = plan.output_paths.numbers_of_streams();
+    for channel in &mut plan.channels {
+        let sender = &plan.operators[plan.edges[channel.edge.index()].from.index()];
+        if plan.graph.is_behind_window(&sender.name) {
+            let first = |stream: &StreamId| StreamId(firsts[usize::from(stream.0)]);
+            channel.stable_streams = channel.streams.iter().map(first).collect();
+        }
     }
 }
 

@@ -14,17 +14,18 @@ use std::collections::BTreeMap;
 /// A session lasts for as long as its key is active, so its operator alone knows no bound. Without
 /// one, strategies would claim and the judge would report that a wrong session is wrong for ever.
 ///
-/// Built-in operators emit a pair only with the key and the time of one of their inputs. Whatever
+/// Most built-in operators emit a pair only with the key and the time of one of their inputs. Whatever
 /// they filter and whatever a fault loses, each session behind them therefore lies within a session
-/// of the whole input. An operator of the user's gives no such promise.
+/// of the whole input. A window, a new key and an operator of the user's give no such promise.
 pub(super) fn topology(graph: &Graph, workload: &Workload) -> Topology {
     let mut topology = graph.topology();
     for (spec, vertex) in graph.operators.iter().zip(&mut topology.vertices) {
         if is_session_window(spec)
-            && is_built_in_up_to(graph, spec)
+            && keeps_keys_and_times(graph, spec)
             && let Some(gap) = spec.options.duration("gap")
         {
             let window = SessionWindow::with_longest_session(gap, longest_session(workload, gap));
+            let window = window.with_result(kinds::window_result(&spec.options));
             vertex.role = VertexRole::Task(Box::new(window));
         }
     }
@@ -36,11 +37,14 @@ pub fn is_session_window(spec: &OperatorSpec) -> bool {
     spec.kind.name == "session-window"
 }
 
-/// Whether an operator and all operators upstream of it are of built-in kinds.
-fn is_built_in_up_to(graph: &Graph, spec: &OperatorSpec) -> bool {
-    let mut senders = spec.inputs.iter().filter_map(|(from, _)| graph.find(from));
-    kinds::ALL.iter().any(|kind| kind.name == spec.kind.name)
-        && senders.all(|sender| is_built_in_up_to(graph, sender))
+/// Whether all tuples that reach an operator have the key and the time of an input.
+fn keeps_keys_and_times(graph: &Graph, spec: &OperatorSpec) -> bool {
+    spec.inputs.iter().filter_map(|(from, _)| graph.find(from)).all(|sender| {
+        kinds::ALL.iter().any(|kind| kind.name == sender.kind.name)
+            && sender.kind.name != "rekey"
+            && !sender.is_window_of_pairs()
+            && keeps_keys_and_times(graph, sender)
+    })
 }
 
 /// The longest time between the first and the last pair of a session of the input, ns.

@@ -130,6 +130,11 @@ impl Machines {
                         let unsent_at = Some(at);
                         self.lose(LostFrames { from, sent_until: at, due_from: 0, unsent_at });
                     }
+                    WorldRequest::LoseWrites { from, sink, at } => {
+                        let unsent_at = Some(at);
+                        let frames = LostFrames { from, sent_until: at, due_from: 0, unsent_at };
+                        self.list[sink.index()].lose(frames);
+                    }
                     WorldRequest::StoreSave { at, key, blob, lost_by } => {
                         self.store.save(at, key, blob, lost_by);
                     }

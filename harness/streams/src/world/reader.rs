@@ -25,52 +25,54 @@ pub struct Observed {
 }
 
 /// Reads all writes, in their order. `end`: the end of the run, ns.
-pub fn read(reads: Reads, writes: Vec<Delivery>, end: Nanos) -> Observed {
-    match reads {
-        Reads::Upsert => table(writes, end, |write| write.semantic.index),
-        Reads::EveryWrite | Reads::Idempotent | Reads::Uncommitted => {
-            Observed { outputs: writes, rewrites: Vec::new(), outdated_ns: None }
-        }
-    }
-}
-
-/// As [`read`], for a run whose sources may have reordered or repeated inputs.
-pub(super) fn read_run(plan: &RunPlan, mut writes: Vec<Delivery>, end: Nanos) -> Observed {
-    let intake = &plan.intake;
-    if !intake.reorders() {
-        return read(plan.reads, writes, end);
-    }
-    let systems = &plan.systems;
-    let shifts: Vec<Nanos> = (0..systems.graph.operators.len())
-        .map(|id| time_shift(systems, OperatorId(id as u16)))
-        .collect();
-    let sink_of = |write: &Delivery| systems.output_paths.sink(&write.semantic);
-    let may_be_of_copy = |write: &Delivery| {
-        // A window has one result, however often an input comes.
-        let shift = sink_of(write).map_or(0, |sink| shifts[sink.index()]);
-        let mut repeated = intake.with(Mishap::Repeated);
-        !systems.output_paths.is_of_window(systems, &write.semantic)
-            && repeated.any(|(_, times)| may_stem_from(times, write.scheduled, shift))
-    };
-    // A sink knows a copy by its position, and an input that enters the job again has a new one.
-    if plan.reads == Reads::Idempotent {
+pub fn read(plan: &RunPlan, mut writes: Vec<Delivery>, end: Nanos) -> Observed {
+    if plan.intake.reorders() && plan.has_reader(Reads::Idempotent) {
+        // A sink knows a copy by its position, and an input that enters the job again has a new one.
+        let may_be_of_copy = copies(plan);
         let mut seen = BTreeSet::new();
-        writes.retain(|write| !may_be_of_copy(write) || seen.insert(write.semantic));
+        writes.retain(|write| {
+            plan.reader_of(write) != Reads::Idempotent
+                || !may_be_of_copy(write)
+                || seen.insert(write.semantic)
+        });
     }
-    if plan.reads != Reads::Upsert {
-        return read(plan.reads, writes, end);
+    if !plan.has_reader(Reads::Upsert) {
+        return Observed { outputs: writes, rewrites: Vec::new(), outdated_ns: None };
+    }
+    let is_row = |write: &Delivery| plan.reader_of(write) == Reads::Upsert;
+    if !plan.intake.reorders() {
+        return table(writes, end, is_row, |write| write.semantic.index);
     }
     // The newest total is the one that was computed last, even if its input is old.
+    let systems = &plan.systems;
+    let may_be_of_copy = copies(plan);
     let total = |it: &Delivery| (it.semantic, may_be_of_copy(it).then(|| it.payload.clone()));
     let mut versions = BTreeMap::new();
     for (nth, write) in (0..).zip(&writes) {
-        if let Some(sink) = sink_of(write)
-            && intake.order_dependent.iter().any(|operator| leads_to(systems, *operator, sink))
+        if let Some(sink) = systems.output_paths.sink(&write.semantic)
+            && plan.intake.order_dependent.iter().any(|operator| leads_to(systems, *operator, sink))
         {
             versions.entry(total(write)).or_insert(nth);
         }
     }
-    table(writes, end, |write| versions.get(&total(write)).copied().unwrap_or(write.semantic.index))
+    let version = |it: &Delivery| versions.get(&total(it)).copied().unwrap_or(it.semantic.index);
+    table(writes, end, is_row, version)
+}
+
+/// Tells whether a write may stem from an input that has entered the job a second time.
+fn copies(plan: &RunPlan) -> impl Fn(&Delivery) -> bool {
+    let systems = &plan.systems;
+    let shifts: Vec<Nanos> = (0..systems.graph.operators.len())
+        .map(|id| time_shift(systems, OperatorId(id as u16)))
+        .collect();
+    move |write| {
+        let sink = systems.output_paths.sink(&write.semantic);
+        let shift = sink.map_or(0, |sink| shifts[sink.index()]);
+        let mut repeated = plan.intake.with(Mishap::Repeated);
+        // A window has one result, however often an input comes.
+        !systems.output_paths.is_of_window(systems, &write.semantic)
+            && repeated.any(|(_, times)| may_stem_from(times, write.scheduled, shift))
+    }
 }
 
 /// A row of a table.
@@ -85,11 +87,16 @@ struct Row {
 }
 
 /// An output counts once, unless an older one has replaced it for good. Of two outputs in a row, the
-/// newer one has the higher `version`.
-fn table(mut writes: Vec<Delivery>, end: Nanos, version: impl Fn(&Delivery) -> u64) -> Observed {
+/// newer one has the higher `version`. Writes that are no rows stay as they are.
+fn table(
+    mut writes: Vec<Delivery>,
+    end: Nanos,
+    is_row: impl Fn(&Delivery) -> bool,
+    version: impl Fn(&Delivery) -> u64,
+) -> Observed {
     let mut rows: BTreeMap<(u16, u32), Row> = BTreeMap::new();
     let mut longest = 0;
-    for write in &writes {
+    for write in writes.iter().filter(|write| is_row(write)) {
         let index = version(write);
         let row = rows.entry(key(write)).or_default();
         row.shown = index;
@@ -105,7 +112,7 @@ fn table(mut writes: Vec<Delivery>, end: Nanos, version: impl Fn(&Delivery) -> u
     let outdated_ns = Some(to_the_end.fold(longest, Nanos::max));
     let mut seen: BTreeSet<SemanticId> = BTreeSet::new();
     let rewrites = writes.extract_if(.., |write| {
-        version(write) > rows[&key(write)].shown || !seen.insert(write.semantic)
+        is_row(write) && (version(write) > rows[&key(write)].shown || !seen.insert(write.semantic))
     });
     let rewrites = rewrites.collect();
     Observed { outputs: writes, rewrites, outdated_ns }
@@ -140,8 +147,12 @@ mod tests {
         (0..).zip(list).map(write).collect()
     }
 
+    fn rows(writes: Vec<Delivery>) -> Observed {
+        table(writes, 10, |_| true, |write| write.semantic.index)
+    }
+
     fn seen(list: &[(u32, u64)]) -> (Vec<u64>, Option<Nanos>) {
-        let seen = read(Reads::Upsert, writes(list), 10);
+        let seen = rows(writes(list));
         (seen.outputs.iter().map(|output| output.semantic.index).collect(), seen.outdated_ns)
     }
 
@@ -164,7 +175,7 @@ mod tests {
             transaction_age_ms: 0,
             payload: Payload::Record([Field::Integer(1), Field::Integer(50)].into()),
         };
-        let seen = read(Reads::Upsert, [(7, 3), (8, 2)].map(window).into(), 10);
+        let seen = rows([(7, 3), (8, 2)].map(window).into());
         assert_eq!((seen.outputs.len(), seen.outdated_ns), (2, Some(0)));
     }
 

@@ -224,8 +224,7 @@ impl RunLog {
         if !deliveries.is_sorted_by_key(|delivery| delivery.at) {
             deliveries.sort_by_key(|delivery| delivery.at);
         }
-        let Observed { outputs, rewrites, outdated_ns } =
-            reader::read_run(plan, deliveries, length_ns);
+        let Observed { outputs, rewrites, outdated_ns } = reader::read(plan, deliveries, length_ns);
         let samples = nodes.iter().map(|node| node.log.retained.len()).min().unwrap_or(0);
         let mut retained = vec![0; samples];
         let mut waiting = vec![0; samples];

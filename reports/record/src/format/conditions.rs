@@ -2,7 +2,7 @@
 //! `aftermath_terminal::caveats` has their words.
 
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// What the outcome and the numbers of a run of a strategy depend on. None of it affects the status.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
@@ -73,6 +73,20 @@ pub struct Conditions {
     /// include this.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub nuisances: Option<NuisanceCost>,
+    /// If the sinks differ in their kinds or readers, the errors at each of them.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub sinks: BTreeMap<String, SinkErrors>,
+}
+
+/// The part of a run's errors that one sink has.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+pub struct SinkErrors {
+    /// Outputs that never arrived.
+    pub lost: u64,
+    /// Copies of outputs beyond the first.
+    pub duplicates: u64,
+    /// Outputs that have a wrong value, or that the reference run does not have.
+    pub wrong: u64,
 }
 
 /// The cost of the faults that last and stop nothing, such as packet loss or reordered inputs.

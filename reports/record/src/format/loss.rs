@@ -6,6 +6,13 @@
 use crate::format::conditions::{Loss, NuisanceCost};
 use crate::format::quantity::Quantity;
 use crate::format::record::{Fault, Record, Status};
+use std::collections::BTreeMap;
+
+/// Whether the setting of a run has a transactional sink.
+pub(crate) fn names_transactional_sink(setting: &BTreeMap<String, Vec<String>>) -> bool {
+    let mut keys = ["sink", "sinks"].into_iter().filter_map(|name| setting.get(name)).flatten();
+    keys.any(|key| key.contains("kind = \"transactional\""))
+}
 
 impl Record {
     /// Whether the run has lost data in a way that passes only if its case or a baseline accepts it.
@@ -64,11 +71,10 @@ impl Record {
     }
 
     fn has_transactional_sink(&self) -> bool {
-        let mut keys = self.setting.get("sink").into_iter().flatten();
         self.conditions.losses.contains(&Loss::TransactionTimeout)
             || match self.drawn_sink() {
                 Some(line) => line.contains("transactional"),
-                None => keys.any(|key| key == "kind = \"transactional\""),
+                None => names_transactional_sink(&self.setting),
             }
     }
 

@@ -37,7 +37,7 @@ pub mod files;
 pub mod grounds;
 pub mod history;
 pub mod load;
-mod loss;
+pub(crate) mod loss;
 pub mod monthly;
 mod overhead;
 pub mod program_steps;

@@ -58,6 +58,14 @@ pub struct Overhead {
     /// `bytes_per_s`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub saved_bytes_per_s: Option<u64>,
+    /// The CPU time of sinks for each output: its write, the lookup of its id and its share of a
+    /// commit. `None` if the scenario gives sinks no costs.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub sink_cpu_per_output_ns: Option<u64>,
+    /// The size of the ids that idempotent sinks keep in the steady state. `None` without
+    /// `sink.retention`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub sink_ids_bytes: Option<u64>,
 }
 
 impl Overhead {

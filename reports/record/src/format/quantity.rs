@@ -369,7 +369,13 @@ quantities! {
     /// state.
     SavedBytesPerS "overhead.saved_bytes_per_s", Count, Mean("saved_bytes_per_s_mean"),
         Run r => r.overhead.saved_bytes_per_s;
-    /// The most bytes that the sources keep to recognise redelivered inputs; needs `source.dedup`.
+    /// CPU time of the sinks for each output, with lookups and commits; needs costs for a sink.
+    SinkCpu "overhead.sink_cpu_per_output", Nanoseconds, No,
+        Run r => r.overhead.sink_cpu_per_output_ns;
+    /// The bytes of ids that idempotent sinks keep in the steady state; needs `sink.retention`.
+    SinkIdsBytes "overhead.sink_ids_bytes", Count, No, Run r => r.overhead.sink_ids_bytes;
+    /// The bytes that a job keeps to recognise redelivered inputs, for the whole of
+    /// `source.dedup_retention`; needs `source.dedup`.
     DedupBytes "source.dedup_bytes", Count, No, Run r => r.dedup_bytes;
     /// Peak consumer lag as a time: the longest that an input waited to be processed or replayed.
     PeakSourceLag "source.peak_lag", Nanoseconds, All("source_peak_lag"),

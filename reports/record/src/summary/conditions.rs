@@ -30,6 +30,12 @@ impl Conditions {
         self.latency_rise_ns = self.latency_rise_ns.max(other.latency_rise_ns);
         self.time_error_ppm = self.time_error_ppm.max(other.time_error_ppm);
         self.timeout_in_reach = self.timeout_in_reach.max(other.timeout_in_reach);
+        for (name, other) in &other.sinks {
+            let own = self.sinks.entry(name.clone()).or_default();
+            own.lost = own.lost.max(other.lost);
+            own.duplicates = own.duplicates.max(other.duplicates);
+            own.wrong = own.wrong.max(other.wrong);
+        }
         if let Some(other) = other.nuisances {
             let own = self.nuisances.unwrap_or_default();
             self.nuisances = Some(NuisanceCost {

@@ -1,6 +1,7 @@
 //! The runs of one case and strategy together: one line of every table.
 
 use crate::format::conditions::Conditions;
+use crate::format::loss::names_transactional_sink;
 use crate::format::quantity::Quantity;
 use crate::format::reading::Reading;
 use crate::format::record::{
@@ -255,8 +256,7 @@ impl Row {
 
     /// Whether its outputs wait for checkpoints, because a sink commits them.
     pub fn commits(&self) -> bool {
-        let sink = self.setting.as_ref().and_then(|setting| setting.get("sink"));
-        sink.is_some_and(|keys| keys.iter().any(|key| key == "kind = \"transactional\""))
+        self.setting.as_ref().is_some_and(names_transactional_sink)
     }
 
     /// Whether a run is one of the row's.

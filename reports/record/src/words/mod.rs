@@ -159,7 +159,7 @@ impl Unit {
 }
 
 /// A number with three digits at least, if it has so many, and no more decimals than it needs.
-fn digits(number: f64) -> String {
+pub fn digits(number: f64) -> String {
     let most = match number {
         n if n >= 99.5 || n.fract() == 0.0 => 0,
         n if n >= 9.95 => 1,
@@ -383,6 +383,8 @@ pub fn title(quantity: Quantity) -> &'static str {
         Quantity::OverheadBytesPerS => "overhead in bytes per second",
         Quantity::SavedBytesPerS => "bytes stored per second",
         Quantity::Machines => "machines",
+        Quantity::SinkCpu => "CPU time of sinks per output",
+        Quantity::SinkIdsBytes => "ids kept by sinks",
         Quantity::DedupBytes => "memory for deduplication",
         Quantity::RunningAgain => "time to run again",
         Quantity::PeakSourceLag => "peak source lag",

@@ -275,7 +275,7 @@ fn notes(rows: &[Row], points: &[Point<'_>], drawn: usize) -> Vec<String> {
     // Points of different guarantees can coincide, which must not make exactly once look free.
     if let Some(costs) = GuaranteeCosts::of(rows) {
         notes.extend(costs.price);
-        notes.extend(costs.notes.iter().map(|note| note.to_string()));
+        notes.extend(costs.notes.iter().cloned());
     }
     if points.len() < rows.len() {
         let missing = plural((rows.len() - points.len()) as u64, "row");

@@ -60,6 +60,7 @@ fn is_bytes(quantity: Quantity) -> bool {
             | Quantity::BytesPerInput
             | Quantity::CheckpointBytes
             | Quantity::DedupBytes
+            | Quantity::SinkIdsBytes
     )
 }
 

@@ -24,11 +24,11 @@ use std::collections::{BTreeMap, BTreeSet};
 pub(super) enum Write {
     /// The task's own part, in the shared store.
     Part,
-    /// The outputs on this channel, which its sink prepares.
+    /// The outputs on this channel, which its sink prepares or flushes.
     Outputs(ChannelId),
 }
 
-/// A task's side of the commit. Without transactional sinks it waits only for the task's own part.
+/// A task's side of the commit. A sink that only flushes takes no part in the second phase.
 #[derive(Clone, Default)]
 pub(super) struct Commits {
     /// The checkpoint that the task has restored, or 0 if there is none.
@@ -42,7 +42,10 @@ pub(super) struct Commits {
 impl Commits {
     /// Starts to wait for the writes of checkpoint `number`.
     pub(super) fn begin(&mut self, cx: &Cx, number: u64) {
-        let mut writes: BTreeSet<Write> = sink_channels(cx).map(Write::Outputs).collect();
+        let outputs = cx.plan.instance(cx.instance()).outputs.iter().copied();
+        let flushed = outputs.filter(|channel| cx.plan.contract(*channel).flushes);
+        let mut writes: BTreeSet<Write> =
+            sink_channels(cx).chain(flushed).map(Write::Outputs).collect();
         writes.insert(Write::Part);
         self.awaited.insert(number, writes);
     }

@@ -8,6 +8,7 @@ use super::coordinator::{Coordinator, Phase};
 use super::messages::RegionMessage;
 use super::region::{PAUSE, Region, TIMEOUT};
 use crate::prelude::*;
+use crate::protocol::InstanceId;
 use crate::rescale::RESCALED;
 
 impl Coordinator {
@@ -66,8 +67,40 @@ impl Coordinator {
             } else {
                 RegionMessage::Trigger { term, number }
             };
-            if region.has_outside_inputs(*instance) {
+            let has_sources = !is_savepoint && self.trigger_sources(region, *instance, |_| true);
+            if !has_sources && region.has_outside_inputs(*instance) {
                 region.send(*node, &trigger);
+            }
+        }
+    }
+
+    /// Asks those sources of a task for their barriers that `is_chosen` accepts. Returns whether the
+    /// task has any.
+    fn trigger_sources(
+        &self,
+        region: &mut Region,
+        task: InstanceId,
+        is_chosen: impl Fn(InstanceId) -> bool,
+    ) -> bool {
+        let plan = region.cx.plan;
+        let mut has_any = false;
+        for &channel in &plan.instance(task).inputs {
+            let source = plan.channel(channel).from;
+            if plan.contract(channel).source_barriers && is_chosen(source) {
+                let term = self.task_terms[&task];
+                let trigger = Link::Trigger { channel, term, number: self.last_triggered };
+                region.fx.link(plan.instance(source).replicas[0], trigger);
+                has_any = true;
+            }
+        }
+        has_any
+    }
+
+    /// A source has restarted, and may have lost the trigger of the checkpoint in progress.
+    pub(super) fn on_source_restarted(&self, region: &mut Region, source: InstanceId) {
+        if self.pending_savepoint.is_none() {
+            for task in &self.missing_parts {
+                self.trigger_sources(region, *task, |it| it == source);
             }
         }
     }

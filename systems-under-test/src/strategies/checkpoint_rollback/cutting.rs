@@ -4,6 +4,7 @@
 //! passes the barrier on. It reports to the coordinator when the part is durable. When the whole
 //! checkpoint is complete, it lets sinks commit and upstream trim.
 
+use super::barriers::Barriers;
 use super::commits::Write;
 use super::messages::RegionMessage;
 use super::part::Cut;
@@ -14,21 +15,43 @@ use crate::protocol::Tuple;
 use std::collections::BTreeSet;
 
 impl RegionTask {
-    /// Cuts at once, unless a task of the region will send a barrier. Inputs from outside need no
-    /// barrier: after a rollback they are replayed from the positions in the snapshot.
+    /// Cuts at once, unless a task of the region will send a barrier. The trigger stands for the
+    /// barriers of all other channels: after a rollback, these are replayed from the positions in the
+    /// snapshot.
     pub(super) fn trigger(&mut self, replica: &mut Replica, number: u64) {
-        if begins_region(replica.cx) {
+        let plan = replica.cx.plan;
+        let mut of_sources = plan.instance(replica.cx.instance()).inputs.clone();
+        of_sources.retain(|channel| plan.contract(*channel).source_barriers);
+        if of_sources.is_empty() && begins_region(replica.cx) {
             self.cut(replica, number, BTreeSet::new());
         }
+        for channel in of_sources {
+            self.assume_barrier(replica, channel, number);
+        }
+    }
+
+    fn assume_barrier(&mut self, replica: &mut Replica, channel: ChannelId, number: u64) {
+        self.align(replica, &Received { term: Term::MAX, channel, item: Item::Barrier(number) });
     }
 
     /// Handles an input if the task cuts at the last barrier, as it does with `aligned` and
     /// `at-least-once`.
     pub(super) fn on_aligned_input(&mut self, replica: &mut Replica, input: &Received) {
+        self.silence.heard(input.channel);
+        self.align(replica, input);
+        while let Some(channel) = self.silence.overdue(replica.cx, &self.alignment.arrived) {
+            self.assume_barrier(replica, channel, self.alignment.number);
+        }
+    }
+
+    fn align(&mut self, replica: &mut Replica, input: &Received) {
         if let Item::Barrier(number) = input.item {
             // A newer barrier means that the checkpoint being aligned was aborted.
             for held in self.alignment.supersede(number) {
                 self.on_input(replica, &held);
+            }
+            if self.checkpoints.barriers == Barriers::AtLeastOnce {
+                self.offsets.note_barrier(replica, input.channel, number);
             }
         }
         match self.checkpoints.barriers.step(&mut self.alignment, replica.cx, input) {
@@ -96,6 +119,7 @@ impl RegionTask {
         let full = self.next_is_full || !incremental;
         self.next_is_full = false;
         let mut cut = Cut::new(replica, number, full, awaited);
+        self.offsets.rewind(replica.cx, number, &mut cut.part.snapshot.inputs);
         cut.part.covered_by_savepoint.clone_from(&self.covered_by_savepoint);
         if copy_ns > 0 {
             replica.fx.busy(copy_ns * cut.written_entries * replica.cx.plan.settings.scale);

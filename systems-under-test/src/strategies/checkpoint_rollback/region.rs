@@ -37,7 +37,7 @@ impl Region<'_> {
         &self.cx.plan.instance(instance).replicas
     }
 
-    /// Whether `instance` has inputs from outside the region. No barriers come on those, so the
+    /// Whether `instance` has inputs from outside the region. Unless sources send it barriers, the
     /// coordinator sends it the trigger.
     pub(super) fn has_outside_inputs(&self, instance: InstanceId) -> bool {
         let mut inputs = self.cx.plan.instance(instance).inputs.iter();

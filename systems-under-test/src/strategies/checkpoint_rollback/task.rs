@@ -14,9 +14,12 @@ use super::cancelling::is_same_state;
 use super::commits::{Commits, Write};
 use super::local::LocalCopies;
 use super::messages::{Deployment, RegionMessage};
+use super::offsets::SourceOffsets;
 use super::part::{Cut, Part};
+use super::silence::Silence;
 use crate::blocks::{Alignment, CarriedReplay};
 use crate::context::Cx;
+use crate::plan::Dedup;
 use crate::prelude::*;
 use crate::protocol::{InstanceId, Tuple, decode};
 use crate::replica::Admission;
@@ -55,6 +58,8 @@ pub(super) struct RegionTask {
     // Checkpoints:
     /// The barriers that have arrived, and the inputs that are held back behind them.
     pub(super) alignment: Alignment<Received>,
+    pub(super) offsets: SourceOffsets,
+    pub(super) silence: Silence,
     /// The last checkpoint that was triggered here or restored.
     pub(super) last_checkpoint: u64,
     /// The cut of an unaligned checkpoint, while it waits for the barriers of other channels.
@@ -164,6 +169,9 @@ impl ReplicaProtocol for RegionTask {
         }
         // Fencing: a task of the region sent this before the rollback, and will recompute it.
         if input.term < self.term && replica.cx.plan.is_internal(input.channel) {
+            return;
+        }
+        if is_sent_again(replica, input) {
             return;
         }
         // Inputs after a savepoint are replayed when the region has restarted from it.
@@ -318,6 +326,8 @@ impl RegionTask {
             checkpoints,
             term: 1,
             alignment: Alignment::new(0),
+            offsets: SourceOffsets::default(),
+            silence: Silence::default(),
             last_checkpoint: 0,
             open_cut: None,
             incomplete: VecDeque::new(),
@@ -379,6 +389,7 @@ impl RegionTask {
         let Some((_, blob)) = stored.newest(replica.cx.instance().slot()) else { return };
         let part = Part::decode(blob);
         replica.restore(part.snapshot);
+        replica.forget_watermark();
         self.covered_by_savepoint = part.covered_by_savepoint;
         self.in_flight = part.in_flight;
         self.replay.restore(part.replay);
@@ -472,7 +483,7 @@ pub(super) fn begins_region(cx: &Cx) -> bool {
     internal_inputs(cx).next().is_none()
 }
 
-/// The input channels that come from tasks of the same region. Barriers arrive on these.
+/// The input channels that come from tasks of the same region.
 pub(super) fn internal_inputs(cx: &Cx) -> impl Iterator<Item = ChannelId> {
     let inputs = cx.plan.instance(cx.instance()).inputs.iter().copied();
     inputs.filter(|channel| cx.plan.is_internal(*channel))
@@ -488,7 +499,18 @@ fn is_trigger(message: &[u8]) -> bool {
 
 /// Whether an input is a marker of another strategy, such as a checkpoint index.
 fn is_foreign_barrier(cx: &Cx, input: &Received) -> bool {
-    matches!(input.item, Item::Barrier(_)) && !cx.plan.is_internal(input.channel)
+    matches!(input.item, Item::Barrier(_)) && !cx.plan.brings_barriers(input.channel)
+}
+
+/// Whether an input has waited while its source restarted. The source continues behind the inputs
+/// that the task had processed, and without deduplication nothing else would drop the copy.
+fn is_sent_again(replica: &Replica, input: &Received) -> bool {
+    let plan = replica.cx.plan;
+    let sender = plan.channel(input.channel).from;
+    plan.contract(input.channel).dedup == Dedup::Off
+        && replica.term_of(sender).is_some_and(|term| input.term < term)
+        && plan.is_source(sender)
+        && plan.workload.replayable
 }
 
 /// The neighbours outside the region. A task must ask them for their primaries, whereas the

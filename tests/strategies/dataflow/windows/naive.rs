@@ -117,7 +117,11 @@ fn empty(kind: Kind, channels: usize) -> Box<dyn Operator> {
         Kind::Hopping { size, hop } => Box::new(HoppingWindow::new(size, hop)),
         Kind::Session { gap } => Box::new(SessionWindow::new(gap)),
     };
-    let channels = STREAMS[..channels].chunks(1).map(|streams| InputChannel { input: 0, streams });
+    let channels = STREAMS[..channels].chunks(1).map(|streams| InputChannel {
+        stable_streams: &[],
+        input: 0,
+        streams,
+    });
     operator.connect_channels(&channels.collect::<Vec<_>>());
     operator
 }

@@ -200,7 +200,7 @@ impl<'a> StrategySweeper<'a> {
     /// has not accepted that. Runs that are not covered are only counted, as those of a swarm are.
     fn unaccepted_loss<'s>(&self, sweep: &Sweep, swept: &'s Swept) -> Option<&'s SweptRun> {
         let is_accepted = self.request.args.demand.guarantee.is_some_and(|it| it.guarantee().gap);
-        if is_accepted || sweep.case.config.cluster.sink.kind != SinkKind::Transactional {
+        if is_accepted || !sweep.case.config.has_sink(SinkKind::Transactional) {
             return None;
         }
         let mut verdicts = self.verdicts(swept);

@@ -100,7 +100,7 @@ impl Landmarks<'_> {
     /// sink, which may be a watermark later. A transactional sink shows them only with a commit.
     fn closes(&self, period: Nanos, phase: Nanos) -> Vec<Landmark> {
         let deliveries = &self.reference.deliveries;
-        let commits = self.config.cluster.sink.kind == SinkKind::Transactional;
+        let commits = self.config.has_sink(SinkKind::Transactional);
         let mut landmarks = Vec::new();
         for end in self.grid(period, phase) {
             let count = deliveries.partition_point(|delivery| delivery.at < end + period / 2);

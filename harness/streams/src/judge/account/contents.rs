@@ -9,6 +9,9 @@
 //!            ╲
 //!              b   c   d   e      the final total, after a rollback to a
 //! ```
+//!
+//! An aggregate that reads the results of a window contains the inputs of those results. Where a
+//! filter or a join drops some of them, they are added up as that operator has read them.
 
 use super::rerun::{NoAccount, Rerun};
 use super::scope::{AccountScope, sink_of};
@@ -17,10 +20,12 @@ use crate::plan::reach::{may_stem_from, time_shift};
 use crate::world::run::RunLog;
 use aftermath_judge::outputs::Delivery;
 use aftermath_scenario::sections::Reads;
-use aftermath_systems::operator::Span;
+use aftermath_systems::operator::{Span, mix};
 use aftermath_systems::plan::{OutputPaths, Plan};
 use aftermath_systems::protocol::{InstanceId, Nanos, OperatorId, Payload, SemanticId, StreamId};
-use aftermath_systems::provenance::{Addition, AdditionId, Aggregate, Content, Emission};
+use aftermath_systems::provenance::{
+    Addition, AdditionId, Aggregate, Content, Emission, EmissionId, Reading,
+};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Identifies an aggregate in every run of a job.
@@ -31,7 +36,7 @@ pub(super) struct AggregateId {
     pub aggregate: Aggregate,
     /// The index of the instance; 0 for a rescaled operator, whose keys move.
     instance: u16,
-    /// For windows, the sink that adds them up and the semantic kind that they have there.
+    /// For windows, the sink, filter or join that reads them, and the path on which they come there.
     pub reader: Option<(OperatorId, u16)>,
 }
 
@@ -40,7 +45,8 @@ pub(super) struct AggregateId {
 pub(super) struct CountedInput {
     pub semantic: SemanticId,
     /// One tuple of a source can reach an operator on several paths, and counts once on each.
-    path: u16,
+    /// Behind a window, this also tells the window and its path.
+    path: u64,
     pub stream: StreamId,
     pub scheduled: Nanos,
     /// A hash of the value; 0 if an aggregate upstream has a part in it, so that it may differ.
@@ -49,7 +55,7 @@ pub(super) struct CountedInput {
 
 impl CountedInput {
     /// Identifies the input. The order of these keys is mostly that of the stream.
-    pub fn id(&self) -> (u64, u32, u16, u16) {
+    pub fn id(&self) -> (u64, u32, u16, u64) {
         (self.semantic.index, self.semantic.key, self.semantic.kind, self.path)
     }
 }
@@ -75,7 +81,7 @@ pub(super) struct Contents<'a> {
     pub standbys: Vec<(AggregateId, AdditionId, Option<AdditionId>)>,
     /// By addition: whether a total that ends with it has had a part in a visible output.
     pub is_shown: Vec<bool>,
-    /// The windows of event time for which a reader saw several values.
+    /// The windows of event time for which a table has shown several values.
     pub revised_windows: BTreeSet<SemanticId>,
     paths: Vec<u16>,
     /// By emission: whether it has had a part in a visible output or in a final state.
@@ -106,6 +112,7 @@ impl<'a> Contents<'a> {
         contents.read_final_states()?;
         contents.read_outputs(seen);
         contents.follow_upstream();
+        contents.read_chosen_windows();
         contents.results.retain(|id, _| scope.at(id.operator).is_compared());
         Ok(contents)
     }
@@ -136,17 +143,54 @@ impl<'a> Contents<'a> {
         let &Addition { input, stream, scheduled, fingerprint, source, .. } = self.addition(id);
         let may_differ = source.is_some_and(|source| self.rerun.emission(source).has_aggregate);
         let fingerprint = if may_differ { 0 } else { fingerprint };
-        let path = self.paths[usize::from(stream.0)];
+        let path = self.paths[usize::from(stream.0)].into();
         CountedInput { semantic: input, path, stream, scheduled, fingerprint }
     }
 
     /// The inputs of these results together, sorted by id.
     pub fn inputs(&self, results: &[AdditionId]) -> Vec<CountedInput> {
-        let additions = results.iter().rev().flat_map(|newest| self.rerun.journal.chain(*newest));
-        let mut inputs: Vec<_> = additions.map(|id| self.input(id)).collect();
+        let mut inputs = Vec::new();
+        results.iter().rev().for_each(|newest| self.list_inputs(*newest, &mut inputs));
         inputs.reverse();
         inputs.sort_by_key(CountedInput::id);
         inputs
+    }
+
+    /// Appends the inputs of a result, the newest first. Those that came within the result of a window
+    /// have the stream and the time of that result, which say in which order they were added.
+    fn list_inputs(&self, newest: AdditionId, inputs: &mut Vec<CountedInput>) {
+        for id in self.rerun.journal.chain(newest) {
+            let outer = self.input(id);
+            let Some((window, newest)) = self.window_in(self.addition(id).source) else {
+                inputs.push(outer);
+                continue;
+            };
+            let earlier = inputs.len();
+            self.list_inputs(newest, inputs);
+            for inner in &mut inputs[earlier..] {
+                let path = mix(mix(mix(u64::MAX, inner.path), outer.path), window.number());
+                *inner = CountedInput {
+                    path,
+                    stream: outer.stream,
+                    scheduled: outer.scheduled,
+                    ..*inner
+                };
+            }
+        }
+    }
+
+    /// The window whose result an emission is, with its newest addition, unless a filter has chosen it.
+    fn window_in(&self, emission: Option<EmissionId>) -> Option<(Aggregate, AdditionId)> {
+        let sender = self.plan().instance(self.rerun.emission(emission?).instance).operator;
+        if !self.scope.at(sender).passes_windows {
+            return None;
+        }
+        let Content::Aggregate(window, newest) =
+            self.rerun.journal.window_behind(emission?)?.content
+        else {
+            return None;
+        };
+        Some((window, newest))
     }
 
     /// For each sliding total, the newest addition of every result that was computed, in order.
@@ -213,13 +257,12 @@ impl<'a> Contents<'a> {
 
     /// Marks the emissions of the visible outputs as used, and adds up those of windows.
     fn read_outputs(&mut self, seen: &RunLog) {
-        let is_table = seen.plan.reads == Reads::Upsert;
         let mut values: BTreeMap<SemanticId, Vec<&Payload>> = BTreeMap::new();
         let mut rows = BTreeMap::new();
         for (index, output) in seen.deliveries.iter().chain(&seen.rewrites).enumerate() {
             let Some(emission) = self.rerun.emission_of(output) else { continue };
             self.is_used[emission as usize] = true;
-            let Some(window) = self.rerun.window_behind(emission) else { continue };
+            let Some(window) = self.rerun.journal.window_behind(emission) else { continue };
             let reach = self.scope.at_sink(output);
             if reach.is_filtered {
                 continue;
@@ -231,10 +274,10 @@ impl<'a> Contents<'a> {
                     known.push(&output.payload);
                     self.add_window(output, window);
                 }
-                if known.len() > 1 {
+                if known.len() > 1 && seen.plan.reader_of(output) == Reads::Upsert {
                     self.revised_windows.insert(output.semantic);
                 }
-            } else if !is_table {
+            } else if seen.plan.reader_of(output) != Reads::Upsert {
                 self.add_window(output, window);
             } else if index < seen.deliveries.len() || rows.contains_key(&output.semantic) {
                 rows.insert(output.semantic, (output, window));
@@ -245,10 +288,42 @@ impl<'a> Contents<'a> {
         }
     }
 
+    /// Adds up the results of windows that a filter or a join has read. If it is rolled back together
+    /// with the window, only the last version of a result counts, and those that a reader has seen.
+    fn read_chosen_windows(&mut self) {
+        let journal = &self.rerun.journal;
+        let mut versions: BTreeMap<_, Vec<&Payload>> = BTreeMap::new();
+        for &Reading { instance, stream, source } in journal.readings.iter().rev() {
+            let reader = self.plan().instance(instance);
+            if !self.scope.at(reader.operator).chooses_windows
+                || self.window_in(Some(source)).is_none()
+            {
+                continue;
+            }
+            let Some(window) = journal.window_behind(source) else { continue };
+            let path = self.paths[usize::from(stream.0)];
+            // A window that was opened again has the same id, and is no version of the first.
+            let Content::Aggregate(aggregate, _) = window.content else { continue };
+            let id = (reader.operator, path, window.semantic, aggregate);
+            let known = versions.entry(id).or_default();
+            let is_undone = !known.is_empty()
+                && !self.is_used[source as usize]
+                && reader.region.is_some()
+                && reader.region == self.plan().instance(window.instance).region;
+            if !is_undone && !known.contains(&&window.payload) {
+                known.push(&window.payload);
+                self.add_window_at((reader.operator, path), window);
+            }
+        }
+    }
+
     fn add_window(&mut self, output: &Delivery, window: &Emission) {
+        self.add_window_at((sink_of(self.plan(), output), output.semantic.kind), window);
+    }
+
+    fn add_window_at(&mut self, reader: (OperatorId, u16), window: &Emission) {
         let Content::Aggregate(aggregate, newest) = window.content else { return };
-        let reader = Some((sink_of(self.plan(), output), output.semantic.kind));
-        let id = AggregateId { reader, ..self.id(window.instance, aggregate) };
+        let id = AggregateId { reader: Some(reader), ..self.id(window.instance, aggregate) };
         let results = self.results.entry(id).or_default();
         results.last.push(newest);
         results.is_corrupt |= !window.is_explained;

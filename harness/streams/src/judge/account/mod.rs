@@ -27,7 +27,6 @@ use crate::plan::reach::leads_to;
 use crate::world::run::RunLog;
 use aftermath_judge::ledger::Ledger;
 use aftermath_judge::outputs::Delivery;
-use aftermath_scenario::sections::Reads;
 use aftermath_systems::protocol::{OperatorId, SemanticId};
 use contents::Contents;
 use rerun::Rerun;
@@ -103,9 +102,7 @@ impl InputAccount {
             }
         }
         // A table does not add up two results of one window: the second replaces the first.
-        if run.plan.reads == Reads::Upsert {
-            unexplained.extend(contents.revised_windows.iter().copied());
-        }
+        unexplained.extend(contents.revised_windows.iter().copied());
         account.unexplained = unexplained.len() as u64;
         // A replay that is visible as duplicates may well take another order.
         let has_duplicates = account.has_copies || !ledger.duplicates().is_empty();

@@ -6,9 +6,7 @@ use crate::world::run::RunLog;
 use crate::world::{Ended, EventWorld, Finished};
 use aftermath_judge::outputs::Delivery;
 use aftermath_systems::protocol::{NodeId, StreamId};
-use aftermath_systems::provenance::{
-    AdditionId, Aggregate, Content, Emission, EmissionId, Journal,
-};
+use aftermath_systems::provenance::{AdditionId, Aggregate, Emission, EmissionId, Journal};
 use std::borrow::Cow;
 use tracing::subscriber::{NoSubscriber, with_default};
 
@@ -93,16 +91,7 @@ impl<'a> Rerun<'a> {
 
     /// The emission of the window whose result an output passes on, if it does.
     pub fn window_of(&self, output: &Delivery) -> Option<&Emission> {
-        self.window_behind(self.emission_of(output)?)
-    }
-
-    /// As [`Rerun::window_of`], for the emission of that output.
-    pub fn window_behind(&self, id: EmissionId) -> Option<&Emission> {
-        match self.emission(id).content {
-            Content::Aggregate(aggregate, _) if aggregate.is_window() => Some(self.emission(id)),
-            Content::Inputs([Some(source), None]) => self.window_behind(source),
-            _ => None,
-        }
+        self.journal.window_behind(self.emission_of(output)?)
     }
 }
 

@@ -1,8 +1,7 @@
 //! Which operators and sinks of a dataflow the account of inputs covers.
 
 use aftermath_judge::outputs::Delivery;
-use aftermath_systems::blocks::is_pure;
-use aftermath_systems::operator::{OperatorClass, Span};
+use aftermath_systems::operator::{OperatorClass, Span, is_pure};
 use aftermath_systems::plan::{OperatorRole, Plan};
 use aftermath_systems::protocol::{InstanceId, OperatorId};
 use std::collections::BTreeSet;
@@ -22,8 +21,12 @@ pub struct Reach {
     pub reads_filtered: bool,
     /// An operator with aggregates that makes its own ids, as a window does.
     has_window: bool,
-    /// An operator with aggregates behind such a window. Its inputs cannot be compared
-    /// with those of the reference run.
+    /// Such a window, whose results have neither been chosen nor added up since. The next aggregate
+    /// counts the inputs of these results.
+    pub passes_windows: bool,
+    /// Whether this very operator is the first to drop some of those results.
+    pub chooses_windows: bool,
+    /// A sliding total behind a window. Its inputs cannot be compared with those of the reference run.
     is_behind_uncompared: bool,
     /// An operator that depends on time or arrival order.
     pub depends_on_time: bool,
@@ -44,7 +47,7 @@ impl Reach {
 
     /// Whether the inputs of an aggregate on the way here are never compared.
     pub fn skips_an_aggregate(self) -> bool {
-        self.is_behind_uncompared || (self.has_window && self.is_filtered)
+        self.is_behind_uncompared
     }
 
     fn join(self, other: Reach) -> Reach {
@@ -54,6 +57,8 @@ impl Reach {
             is_filtered: self.is_filtered || other.is_filtered,
             reads_filtered: self.reads_filtered || other.reads_filtered,
             has_window: self.has_window || other.has_window,
+            passes_windows: self.passes_windows || other.passes_windows,
+            chooses_windows: false,
             is_behind_uncompared: self.is_behind_uncompared || other.is_behind_uncompared,
             depends_on_time: self.depends_on_time || other.depends_on_time,
             has_timed_ids: self.has_timed_ids || other.has_timed_ids,
@@ -84,10 +89,17 @@ impl AccountScope {
                 && senders()
                     .any(|it| !it.depends_on_time || it.has_timed_ids != reach.has_timed_ids);
             if let OperatorRole::Task(task) = &operator.role {
-                let keeps_every_tuple = plan.graph.operators[index].kind.keeps_every_tuple;
+                let keeps_every_tuple = plan.graph.operators[index].keeps_every_tuple();
                 if task.has_aggregates() {
-                    reach.is_behind_uncompared |= reach.has_window;
-                    reach.reads_filtered |= std::mem::take(&mut reach.is_filtered);
+                    let slides = !task.fans_out() && task.span() != Span::Unbounded;
+                    reach.is_behind_uncompared |= reach.has_window && slides;
+                    // Which totals of windows exist depends on the inputs of those windows.
+                    let reads_totals = senders().any(|it| it.has_window && !it.passes_windows);
+                    reach.reads_filtered |= std::mem::take(&mut reach.is_filtered) || reads_totals;
+                    reach.passes_windows = task.fans_out();
+                    // Which of its overlapping windows get an input would depend on time.
+                    let overlaps = plan.graph.operators[index].kind.name == "hopping-window";
+                    reach.is_opaque |= overlaps && reach.has_timed_ids;
                     reach.has_aggregate = true;
                     reach.has_window |= task.fans_out();
                 } else {
@@ -96,6 +108,9 @@ impl AccountScope {
                     reach.is_filtered |= reach.has_window && task.fans_out();
                 }
                 reach.is_filtered |= reach.has_aggregate && !keeps_every_tuple && !task.fans_out();
+                if reach.is_filtered {
+                    reach.chooses_windows = std::mem::take(&mut reach.passes_windows);
+                }
                 let is_reordered = order_dependent.contains(&OperatorId(index as u16));
                 // Only a total of all inputs has a right answer in every order.
                 reach.is_opaque |= is_reordered

@@ -12,8 +12,10 @@ use crate::world::Ended;
 use crate::world::run::RunLog;
 use aftermath_judge::ledger::{Ledger, show};
 use aftermath_judge::outputs::{Delivery, Names, Outputs};
-use aftermath_systems::claim::{Answer, Situation};
+use aftermath_scenario::sections::Reads;
+use aftermath_systems::claim::{self, Answer, Claim, FaultKind, Situation, Value};
 use aftermath_systems::operator::OperatorClass;
+use aftermath_systems::plan::Dedup;
 use aftermath_systems::protocol::{Nanos, OperatorId, Payload, SemanticId};
 use std::cell::OnceCell;
 use std::collections::BTreeMap;
@@ -108,7 +110,7 @@ impl<'a> Comparison<'a> {
 
     /// Whether the results of an operator are judged by the inputs that they contain, because the
     /// reference run cannot predict them.
-    pub(super) fn is_judged_by_inputs(&self, operator: OperatorId) -> bool {
+    pub fn is_judged_by_inputs(&self, operator: OperatorId) -> bool {
         let scope = self.account_scope();
         self.ignores_timed_outputs && scope.is_some_and(|scope| scope.at(operator).depends_on_time)
     }
@@ -124,7 +126,19 @@ impl<'a> Comparison<'a> {
         {
             situation.class = situation.class.min(OperatorClass::Deterministic);
         }
-        plan.claim(operator, &situation)
+        match plan.claim(operator, &situation) {
+            answer @ (Answer::RECOMPUTES | Answer::DIVERGES) if self.ignores_timed_outputs => {
+                let gap = answer == Answer::DIVERGES || !shows_whole_replay(self);
+                Answer::Claim(Claim {
+                    delivery: claim::Delivery { gap, duplicates: true },
+                    value: Value::Any,
+                    state_same: false,
+                    memory_bounded: false,
+                    settles: true,
+                })
+            }
+            answer => answer,
+        }
     }
 
     /// The outage that includes this instant.
@@ -160,6 +174,23 @@ impl<'a> Comparison<'a> {
     pub fn recovery(&self, number: usize) -> Option<&FaultRecovery> {
         self.recoveries.iter().find(|recovery| recovery.fault == number)
     }
+}
+
+/// Whether readers see every output that the operators which depend on time compute again.
+///
+/// Such outputs reuse the positions of other ones. A receiver that deduplicates drops them, and after
+/// a second failure their sender may take them for delivered.
+fn shows_whole_replay(case: &Comparison) -> bool {
+    let systems = &case.run.plan.systems;
+    let mut failures = case.faults.iter().filter(|fault| fault.kind != FaultKind::Redelivery);
+    let has_one_crash = failures.next().is_some_and(|fault| fault.kind.kills())
+        && failures.next().is_none()
+        && case.failovers.len() == 1;
+    let mut timed_edges = systems.edges.iter().filter(|edge| case.is_judged_by_inputs(edge.from));
+    has_one_crash
+        && case.run.plan.sinks.values().all(|sink| sink.reads == Reads::EveryWrite)
+        && timed_edges
+            .all(|edge| edge.contract.dedup == Dedup::Off && !edge.contract.commits_positions)
 }
 
 /// The outputs of the run without faults; if the run was ended early, those until then.

@@ -50,7 +50,8 @@ pub fn check_except(case: &Comparison, may_differ: &dyn Fn(OperatorId) -> bool) 
         let of_leader = (name.clone(), leading.map(|digest| digest.state));
         for (subject, found) in std::iter::once(of_leader).chain(standbys) {
             // Tuples that wait in a union are no state: the ledger reports those that never leave.
-            let is_union = systems.graph.operators[instance.operator.index()].kind.name == "union";
+            let spec = &systems.graph.operators[instance.operator.index()];
+            let is_union = spec.kind.name == "union" || (spec.merges && !spec.has_state());
             let only_waits = is_union && systems.output_paths.is_custom() && found.is_some();
             if found != expected && !only_waits {
                 witnesses.push(Witness {

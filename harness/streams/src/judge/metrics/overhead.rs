@@ -1,10 +1,12 @@
 //! Measures what protection costs while nothing fails, on the reference run.
 
 use super::machines::machines;
+use crate::plan::added_state::ids_kept;
 use crate::world::machine::{Counters, MachineLog, Meter, StateWrites};
 use crate::world::run::RunLog;
 use aftermath_judge::lag::{mean_lag, p99_lag, worst_lag};
 use aftermath_record::record::{Overhead, Traffic};
+use aftermath_scenario::sections::Reads;
 use aftermath_systems::protocol::{Cause, OperatorId, SECOND};
 use std::collections::BTreeMap;
 
@@ -53,7 +55,33 @@ pub fn overhead(reference: &RunLog) -> Overhead {
         machines: Some(machines(reference)),
         bytes_per_s: total(&[to_store, to_standbys, Some(rate_without_state(reference, &all))]),
         saved_bytes_per_s: total(&[to_disks, to_store]),
+        sink_cpu_per_output_ns: sink_cpu_per_output(reference),
+        sink_ids_bytes: sink_ids_bytes(reference),
     }
+}
+
+/// The CPU time of all sinks for each output of the whole job, ns.
+fn sink_cpu_per_output(reference: &RunLog) -> Option<u64> {
+    let systems = &reference.plan.systems;
+    let instances = reference.plan.sinks.keys().flat_map(|sink| &systems.operator(*sink).instances);
+    let machines = instances.flat_map(|instance| &systems.instance(*instance).replicas);
+    let cpu_ns: u64 = machines.map(|node| reference.nodes[node.index()].log.cpu_ns).sum();
+    let outputs = (reference.deliveries.len() as u64).saturating_mul(systems.settings.scale);
+    (cpu_ns > 0 && outputs > 0).then(|| cpu_ns.div_ceil(outputs))
+}
+
+/// The ids that idempotent sinks keep for their retention, at the rate of this stream, bytes.
+fn sink_ids_bytes(reference: &RunLog) -> Option<u64> {
+    let systems = &reference.plan.systems;
+    let sinks = reference.plan.sinks.iter().filter(|(_, sink)| sink.reads == Reads::Idempotent);
+    let sizes = sinks.filter_map(|(id, sink)| {
+        let retention = sink.retention?.ns();
+        let instance = systems.operator(*id).instances[0];
+        let outputs = reference.deliveries.iter().filter(|it| it.route.sink == instance.0).count();
+        let ids = ids_kept(outputs as u64, systems.workload.end_at, retention);
+        Some(ids.saturating_mul(systems.settings.entry_bytes))
+    });
+    sizes.reduce(u64::saturating_add)
 }
 
 /// The rate at which all machines write state to one kind of destination, bytes per second; `None`

@@ -72,13 +72,15 @@ impl Scene<'_> {
     /// The committed copies of each output, if `node` is a sink whose readers see no others.
     fn committed(&self, node: NodeId) -> Option<BTreeMap<SemanticId, Vec<&Delivery>>> {
         let systems = &self.run().plan.systems;
-        (systems.commits(node) && !systems.settings.reads_uncommitted).then(|| {
-            let mut copies: BTreeMap<_, Vec<_>> = BTreeMap::new();
-            for output in &self.run().deliveries {
-                copies.entry(output.semantic).or_default().push(output);
-            }
-            copies
-        })
+        (systems.commits(node) && !systems.operator_of(node).transactions.reads_uncommitted).then(
+            || {
+                let mut copies: BTreeMap<_, Vec<_>> = BTreeMap::new();
+                for output in &self.run().deliveries {
+                    copies.entry(output.semantic).or_default().push(output);
+                }
+                copies
+            },
+        )
     }
 
     /// Whether any machine asked for inputs again between the fault and `until`.

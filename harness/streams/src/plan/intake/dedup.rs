@@ -2,9 +2,10 @@
 
 use super::arrivals::{Arrival, unsampled_periods};
 use super::broker::{SourceOutage, delayed};
+use crate::plan::added_state::ids_kept;
 use aftermath_scenario::config::RunConfig;
 use aftermath_scenario::sections::SourceDedup;
-use aftermath_systems::plan::{Dedup, Plan, Settings};
+use aftermath_systems::plan::{Dedup, Plan};
 use aftermath_systems::protocol::{InstanceId, Nanos, OperatorId};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
@@ -93,10 +94,15 @@ impl Deduplicator {
         is_new
     }
 
-    /// The largest modelled size so far. An id or a position is one entry.
-    pub fn peak_bytes(&self, settings: &Settings) -> u64 {
+    /// The largest modelled size so far, or that of the steady state if the stream is shorter than the
+    /// retention. An id or a position is one entry.
+    pub fn peak_bytes(&self, systems: &Plan) -> u64 {
+        let settings = &systems.settings;
+        let length = systems.workload.end_at;
+        let retention = self.retention.unwrap_or(length).max(length);
+        let ids = ids_kept(self.ids_max as u64, length, retention);
         // The size of an entry includes the scale of a sample, which has all partitions.
         let positions = self.next_positions.len() as u64 * (settings.entry_bytes / settings.scale);
-        positions + (self.ids_max as u64).saturating_mul(settings.entry_bytes)
+        positions + ids.saturating_mul(settings.entry_bytes)
     }
 }

@@ -26,6 +26,7 @@ pub use broker::SourceOutage;
 use super::{PlannedFault, PlannedPlace};
 use aftermath_core::faults::{Effect, LinkEffect};
 use aftermath_scenario::config::RunConfig;
+use aftermath_scenario::graph_completion::FLINK_WATERMARK_EVERY;
 use aftermath_scenario::sections::Reads;
 use aftermath_systems::claim::FaultKind;
 use aftermath_systems::plan::{OperatorRole, Plan};
@@ -126,10 +127,16 @@ impl Intake {
         }
         if has_bound || intake.reorders() {
             intake.set_clocks(systems, &arrivals, &outages);
+            if !source.restore_watermarks {
+                intake.blind_windows(systems, source.watermark_every.ns());
+            }
         }
         if intake.reorders() {
             // In a table it also matters that the total of a copy is the newest one.
-            let is_table = config.cluster.sink.reads == Reads::Upsert;
+            let is_table = config
+                .graph
+                .sinks()
+                .any(|sink| config.cluster.sink_named(sink).reads == Reads::Upsert);
             let copies = intake.with(Mishap::Repeated).filter(|_| is_table);
             let overtaken =
                 intake.with(Mishap::Overtaken).chain(copies).map(|(group, _)| group.operator);
@@ -233,7 +240,7 @@ impl Intake {
             is_accepted
         });
         if config.cluster.source.dedup.is_some() {
-            self.dedup_bytes = Some(deduplicator.peak_bytes(&systems.settings));
+            self.dedup_bytes = Some(deduplicator.peak_bytes(systems));
             self.forgets_after = Some(deduplicator.forgets_after());
         }
     }
@@ -285,6 +292,19 @@ impl Intake {
             }
             let untouched = IntakeFault { written, exposed: 0, changed: 0 };
             self.faults.entry(outage.fault).or_insert(untouched).changed += delayed;
+        }
+    }
+
+    /// Lets the windows that drop late events lose their watermark in a restore. The others would only
+    /// close a little later.
+    fn blind_windows(&self, systems: &mut Plan, watermark_every: Nanos) {
+        let blind_ns = if watermark_every > 0 { watermark_every } else { FLINK_WATERMARK_EVERY };
+        for (group, _) in self.with(Mishap::Late) {
+            if systems.graph.operators[group.operator.index()].kind.emits_records {
+                for instance in &systems.operators[group.operator.index()].instances {
+                    systems.clocks.entry(*instance).and_modify(|clock| clock.blind_ns = blind_ns);
+                }
+            }
         }
     }
 

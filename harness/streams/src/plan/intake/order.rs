@@ -16,29 +16,31 @@ pub(super) fn dependent_operators(
     mut reordered: BTreeSet<OperatorId>,
 ) -> BTreeSet<OperatorId> {
     let mut dependent = BTreeSet::new();
-    let mut behind_fan_out = BTreeSet::new();
+    let mut behind_join = BTreeSet::new();
     for (id, spec) in (0..).map(OperatorId).zip(&systems.graph.operators) {
         let planned = systems.operator(id);
         let Some(task) = planned.operator() else { continue };
         let reads = |senders: &BTreeSet<OperatorId>| {
             planned.inputs.iter().any(|edge| senders.contains(&systems.edge(*edge).from))
         };
+        // A merge with a clock puts its channels in the order of delivery.
+        let has_clock = systems.clocks.contains_key(&planned.instances[0]);
+        let is_reordered = reads(&reordered) || has_clock;
         let is_dependent = match spec.kind.inputs {
             // The id of a match includes the streams of its inputs, and the stream of an earlier
             // match is that of the partner which came last.
-            Inputs::Joined => reads(&behind_fan_out),
+            Inputs::Joined => reads(&behind_join),
             _ if spec.kind.reads_watermarks => false,
-            _ => reads(&reordered) && task.span() != Span::Stateless,
+            _ => is_reordered && task.span() != Span::Stateless,
         };
         if is_dependent {
             dependent.insert(id);
         }
-        // A merge puts its channels in the order of delivery.
-        if reads(&reordered) || spec.kind.reads_watermarks {
+        if is_reordered && !(spec.is_window_of_pairs() && spec.kind.reads_watermarks) {
             reordered.insert(id);
         }
-        if reads(&behind_fan_out) || task.fans_out() {
-            behind_fan_out.insert(id);
+        if (reads(&behind_join) || task.fans_out()) && !systems.graph.is_behind_window(spec.name) {
+            behind_join.insert(id);
         }
     }
     dependent

@@ -22,7 +22,7 @@ use aftermath_systems::dataflow::{OperatorSpec, VertexRole};
 use aftermath_systems::event_clock::EventClock;
 use aftermath_systems::kinds::Inputs;
 use aftermath_systems::plan::Plan;
-use aftermath_systems::protocol::{InstanceId, Nanos, OperatorId};
+use aftermath_systems::protocol::{EdgeId, InstanceId, Nanos, OperatorId};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The settings of `[source]` about watermarks. All times are lengths, ns.
@@ -97,8 +97,8 @@ impl WatermarkRules {
         let mut late = BTreeMap::new();
         for readers in readers(systems) {
             let VertexRole::Task(operator) = readers.spec.build() else { continue };
-            // A union drops nothing.
-            if readers.spec.kind.inputs == Inputs::Merged {
+            // A union or a merge drops nothing.
+            if readers.spec.kind.inputs == Inputs::Merged || readers.spec.merges {
                 continue;
             }
             // A session or a join can miss any event behind the watermark.
@@ -158,7 +158,14 @@ impl WatermarkRules {
                     valve.deliver(arrival);
                 }
             }
-            let clock = EventClock { watermarks: watermarks.into(), lag_max, is_reordered };
+            if hold_back_for_windows(systems, &readers, &clocks, &mut watermarks) {
+                let lags = inputs.iter().zip(&watermarks);
+                let lags =
+                    lags.map(|(input, watermark)| input.scheduled.saturating_sub(*watermark));
+                lag_max = lags.max().unwrap_or(0);
+            }
+            let watermarks = watermarks.into();
+            let clock = EventClock { watermarks, lag_max, is_reordered, blind_ns: 0 };
             clocks.extend(readers.instances.iter().map(|instance| (*instance, clock.clone())));
         }
         clocks
@@ -223,8 +230,70 @@ impl<'a> Valve<'a> {
     }
 }
 
-/// The instances of all operators that read watermarks, grouped by their partitions.
+/// Keeps the watermarks of an operator behind the results that windows upstream may still send it. A
+/// window has sent those before its own watermark, once each partition has brought it another one.
+/// Returns whether there is such a window.
+fn hold_back_for_windows(
+    systems: &Plan,
+    readers: &Readers,
+    clocks: &BTreeMap<InstanceId, EventClock>,
+    watermarks: &mut [Nanos],
+) -> bool {
+    let is_upstream = |instance: &InstanceId| {
+        let spec = &systems.graph.operators[systems.instance(*instance).operator.index()];
+        spec.is_window_of_pairs()
+            && spec.name != readers.spec.name
+            && systems.graph.leads_to(spec.name, readers.spec.name)
+    };
+    let upstream: Vec<_> = clocks.iter().filter(|(instance, _)| is_upstream(instance)).collect();
+    if upstream.is_empty() {
+        return false;
+    }
+    // Each session window on the way holds the watermark back by a nanosecond.
+    let sessions = systems.graph.operators.iter().filter(|spec| {
+        spec.kind.name == "session-window" && systems.graph.leads_to(spec.name, readers.spec.name)
+    });
+    let trail = sessions.filter(|spec| spec.name != readers.spec.name).count() as Nanos;
+    let workload = &systems.workload;
+    let mut latest: BTreeMap<_, Option<usize>> =
+        readers.partitions.iter().map(|partition| (*partition, None)).collect();
+    let mut passed = 0;
+    for (index, watermark) in watermarks.iter_mut().enumerate() {
+        *watermark = passed.min(*watermark);
+        if workload.inputs[index].payload.is_watermark() {
+            for (partition, latest) in &mut latest {
+                if workload.is_emitted_at(index, systems.instance(*partition)) {
+                    *latest = Some(index);
+                }
+            }
+            if let Some(&Some(oldest)) = latest.values().min() {
+                let of_windows = upstream.iter().map(|(_, clock)| clock.watermarks[oldest]);
+                passed = of_windows.min().unwrap_or(0).saturating_sub(trail);
+            }
+        }
+    }
+    true
+}
+
+/// By operator, whether its inputs are in event-time order whatever the sources deliver, because they
+/// are all results of windows of event time.
+fn reads_only_windows(systems: &Plan) -> Vec<bool> {
+    let mut all: Vec<bool> = Vec::new();
+    for operator in &systems.operators {
+        let is_ordered = |edge: &EdgeId| {
+            let from = systems.edge(*edge).from.index();
+            let sender = &systems.graph.operators[from];
+            all[from] || (sender.is_window_of_pairs() && sender.kind.reads_watermarks)
+        };
+        all.push(!operator.inputs.is_empty() && operator.inputs.iter().all(is_ordered));
+    }
+    all
+}
+
+/// The instances of all operators that read watermarks and inputs out of order, grouped by their
+/// partitions.
 fn readers(systems: &Plan) -> Vec<Readers<'_>> {
+    let is_in_order = reads_only_windows(systems);
     let mut upstream: Vec<BTreeSet<InstanceId>> = Vec::new();
     let mut groups: BTreeMap<_, Vec<InstanceId>> = BTreeMap::new();
     for (id, instance) in (0..).map(InstanceId).zip(&systems.instances) {
@@ -235,7 +304,9 @@ fn readers(systems: &Plan) -> Vec<Readers<'_>> {
             partitions.insert(id);
         }
         let spec = systems.graph.operators.get(instance.operator.index());
-        if spec.is_some_and(|spec| spec.kind.reads_watermarks) {
+        if spec.is_some_and(OperatorSpec::reads_watermarks)
+            && !is_in_order[instance.operator.index()]
+        {
             groups.entry((instance.operator, partitions.clone())).or_default().push(id);
         }
         upstream.push(partitions);

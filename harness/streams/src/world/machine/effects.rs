@@ -7,7 +7,7 @@ use super::process::Phase;
 use super::{Body, Frame, LeaseRequest, Machine, Mark, Origin, WorldRequest};
 use crate::world::narrator::narrate;
 use aftermath_judge::outputs::{Delivery, Route};
-use aftermath_systems::plan::Plan;
+use aftermath_systems::plan::{Plan, Transactions};
 use aftermath_systems::protocol::{
     Cause, Effect, Item, Link, MILLISECOND, Nanos, NodeId, Transaction, Tuple,
 };
@@ -28,6 +28,8 @@ impl Machine {
                     Item::Tuple(tuple) if !tuple.is_marker() => (1, edge.tuple_bytes, true),
                     // The piggybacked value changes. It is part of the tuples that follow.
                     Item::Barrier(_) if piggyback > 0 => (0, 0, true),
+                    // A real writer only waits for the acknowledgements that it gets anyway.
+                    Item::Barrier(_) if edge.contract.flushes => (0, 0, false),
                     _ => (1, systems.settings.control_bytes, false),
                 };
                 self.count_traffic(cause, messages, bytes, protects);
@@ -52,6 +54,11 @@ impl Machine {
                     self.send_buffer(now);
                 }
             }
+            Effect::Link { to, link: ref link @ Link::Vote { channel, .. } }
+                if systems.contract(channel).flushes =>
+            {
+                self.send(now, to, Body::Link(link.clone()), 0, origin);
+            }
             Effect::Link { to, ref link } => {
                 let (cause, bytes) = self.link_cost(link);
                 if let Link::Trim { channel, safe } = link {
@@ -62,6 +69,7 @@ impl Machine {
                         let is_peer = systems.node(to).instance == systems.node(self.id).instance;
                         is_peer || self.plan.into_protected(*channel)
                     }
+                    Link::Trigger { .. } => true,
                     _ => false,
                 };
                 self.count_traffic(cause, 1, bytes, protects);
@@ -91,13 +99,14 @@ impl Machine {
             }
             Effect::Transact { writer, step: Transaction::Write(ref tuple) } => {
                 let output = delivery(systems, self.id, now, tuple, origin);
-                if systems.settings.reads_uncommitted {
+                if systems.operator_of(self.id).transactions.reads_uncommitted {
                     self.log.deliveries.push(output.clone());
                 }
                 self.outside.write(writer, output);
             }
             Effect::Transact { writer, ref step } => {
-                let timeout = systems.settings.transaction_timeout;
+                let Transactions { timeout, reads_uncommitted, commit_ns } =
+                    systems.operator_of(self.id).transactions;
                 if timeout > 0 {
                     self.log.timeouts.extend(self.outside.time_out(writer, step, now, timeout));
                 }
@@ -109,7 +118,11 @@ impl Machine {
                         now - oldest.at + Nanos::from(oldest.transaction_age_ms) * MILLISECOND;
                     self.log.longest_transaction_ns = self.log.longest_transaction_ns.max(length);
                 }
-                if !systems.settings.reads_uncommitted {
+                if commit_ns > 0 && outputs.len() > 0 {
+                    self.log.cpu_ns += commit_ns;
+                    self.service.occupy(now, commit_ns);
+                }
+                if !reads_uncommitted {
                     let visible = outputs.map(|output| committed(output, now, origin.lineage));
                     self.log.deliveries.extend(visible);
                 }
@@ -165,6 +178,7 @@ impl Machine {
             Link::Ack { .. } | Link::Vote { .. } | Link::Commit { .. } => {
                 (Cause::Ack, settings.ack_bytes)
             }
+            Link::Trigger { .. } => (Cause::Marker, settings.control_bytes),
             Link::Trim { .. } => (Cause::Trim, settings.ack_bytes),
             Link::Takeover { .. }
             | Link::Rewound { .. }
@@ -182,5 +196,9 @@ fn delivery(plan: &Plan, sink: NodeId, at: Nanos, tuple: &Tuple, origin: Origin)
     let semantic = plan.output_id(sink, id.stream, semantic);
     let route = Route { sink: plan.node(sink).instance.0, stream: id.stream.0 };
     let lineage = origin.lineage;
+    // The end of the stream closes windows that would have ended later.
+    let end = plan.workload.end_at;
+    let has_windows = || plan.graph.operators.iter().any(|spec| spec.is_window_of_pairs());
+    let scheduled = if scheduled > end && has_windows() { end } else { scheduled };
     Delivery { at, semantic, scheduled, lineage, payload, route, transaction_age_ms: 0 }
 }

@@ -193,6 +193,12 @@ pub enum WorldRequest {
         from: NodeId,
         at: Nanos,
     },
+    /// The process on `from` ended at `at`, with the writes to `sink` that had not left it.
+    LoseWrites {
+        from: NodeId,
+        sink: NodeId,
+        at: Nanos,
+    },
     /// A save to the shared store is durable since `at`.
     StoreSave {
         at: Nanos,

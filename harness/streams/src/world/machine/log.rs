@@ -70,6 +70,8 @@ pub struct MachineLog {
     /// Frames that arrived while the process was down, or were lost with their sender.
     pub frames_lost: u64,
     pub misreads: Vec<Misread>,
+    /// When a sink that does not flush lost writes with their writer, ns.
+    pub unflushed: Vec<Nanos>,
     /// Transactions that outlived `sink.transaction_timeout`.
     pub timeouts: Vec<Timeout>,
     /// The longest time from the barrier before a transaction to its commit, ns. Kept if

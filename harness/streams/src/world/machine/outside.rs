@@ -54,6 +54,12 @@ impl Outside {
                 Vec::new()
             }
             Transaction::Commit(number) => {
+                // The outside world has a clock of its own, also while the sink is down.
+                let committed = (writer, 0)..=(writer, *number);
+                let overdue = self
+                    .prepared
+                    .extract_if(committed, |_, it| expiry(it).is_some_and(|at| at < now));
+                self.expired.extend(overdue);
                 let too_late = self.take_expired(writer, *number).filter_map(|outputs| {
                     let lost = outputs.iter().map(|output| output.semantic).collect();
                     Some(Timeout { at: expiry(&outputs)?, writer, checkpoint: Some(*number), lost })

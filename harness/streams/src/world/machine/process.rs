@@ -332,6 +332,9 @@ impl Machine {
         if self.plan.credits > 0 {
             self.reset_credits(now);
         }
+        if self.connections.has_unsent_items(now) {
+            self.lose_writes(now);
+        }
         self.process.node = None;
         self.process.restore = None;
         self.process.incarnation += 1;
@@ -352,6 +355,17 @@ impl Machine {
                     self.gauge.frames_done += 1;
                 }
                 _ => {}
+            }
+        }
+    }
+
+    /// The writes to a sink that does not flush wait in the process, and not in its operating system.
+    fn lose_writes(&mut self, now: Nanos) {
+        let systems = &self.plan.systems;
+        for channel in &systems.instance(systems.node(self.id).instance).outputs {
+            if self.plan.may_lose_writes(*channel) {
+                let sink = systems.instance(systems.channel(*channel).to).replicas[0];
+                self.requests.push(WorldRequest::LoseWrites { from: self.id, sink, at: now });
             }
         }
     }

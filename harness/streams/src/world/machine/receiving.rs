@@ -74,6 +74,7 @@ impl Machine {
         self.note_arrival(&frame);
         if self.is_down() || self.is_lost(&frame) {
             self.log.frames_lost += 1;
+            self.note_unflushed(now, &frame);
             self.note_passage(now, &frame, true);
             self.free_dropped(now, &frame);
             if self.process.refuses
@@ -133,6 +134,9 @@ impl Machine {
             && self.plan.systems.is_source(instance)
         {
             self.note_queued(now, instance);
+        }
+        if let Body::Link(Link::Takeover { instance, term, .. }) = frame.body {
+            self.drop_backlog(now, instance, term);
         }
         let from = frame.from;
         let origin = frame.origin;

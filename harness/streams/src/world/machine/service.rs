@@ -14,6 +14,7 @@ use crate::plan::{FOREVER, transfer};
 use aftermath_systems::context::Cx;
 use aftermath_systems::protocol::{ChannelId, Event, InstanceId, Item, Nanos, Term, Tuple};
 use replay::Replay;
+use std::rc::Rc;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct ServiceQueue {
@@ -53,6 +54,14 @@ impl ServiceQueue {
         tuples_among(self.frames(), channel, term)
     }
 
+    /// Keeps the processor busy for a time, after the work that it has begun. Returns when that
+    /// starts, ns.
+    pub fn occupy(&mut self, now: Nanos, duration: Nanos) -> Nanos {
+        let start = now.max(self.stalled_until).max(self.served_at).min(FOREVER);
+        self.stall(start + duration);
+        start
+    }
+
     /// Delays the next service. The service in progress ends as planned.
     pub fn stall(&mut self, until: Nanos) {
         self.stalled_until = self.stalled_until.max(until);
@@ -88,11 +97,9 @@ impl Machine {
     pub(super) fn serialize(&mut self, now: Nanos, bytes: u64) -> Nanos {
         let cost = transfer(bytes, self.plan.storage.serialize_bytes_per_s);
         if cost > 0 {
-            let start =
-                now.max(self.service.stalled_until).max(self.service.served_at).min(FOREVER);
+            let start = self.service.occupy(now, cost);
             self.log.stalls.push((start, start + cost));
             self.log.serializing_ns = (self.log.serializing_ns + cost).min(FOREVER);
-            self.service.stall(start + cost);
         }
         cost
     }
@@ -140,12 +147,8 @@ impl Machine {
             self.note_passage(now, &frame, false);
             let origin = frame.origin;
             self.handle(now, Event::BarrierPasses { term, channel, number, passed }, origin);
-        } else if self.plan.credits > 0 && !frame.body.is_data() {
-            // A replay overdraws the credits. A real source would not have sent the excess yet.
-            let systems = &self.plan.systems;
-            let channels = systems.instance(systems.node(self.id).instance).inputs.len();
-            let buffered = channels * self.plan.credits as usize;
-            self.service.waiting.insert(buffered, frame, interleaves);
+        } else if let Some(behind) = self.place_of_marker(&frame) {
+            self.service.waiting.insert(behind, frame, interleaves);
         } else {
             self.service.waiting.push(frame, interleaves);
             if let Some(barrier) = passing.filter(|barrier| barrier.is_last) {
@@ -157,6 +160,67 @@ impl Machine {
             self.service.is_buffer |= load >= self.plan.credits;
             self.log.flow.queue = self.log.flow.queue.max(load);
             self.note_blocked(now);
+        }
+    }
+
+    /// Behind how many items a trigger or the barrier of a source waits, if it passes any. A replay
+    /// lands in the queue at once, and overdraws the credits. A real source would still have those
+    /// inputs in its log, behind its next barrier.
+    fn place_of_marker(&self, frame: &Frame) -> Option<usize> {
+        let systems = &self.plan.systems;
+        let is_of_source = match &frame.body {
+            Body::Data { item: Item::Tuple(_), .. } => return None,
+            Body::Data { channel, .. } if !systems.contract(*channel).source_barriers => {
+                return None;
+            }
+            body => body.is_data(),
+        };
+        if is_of_source && self.is_replaying() {
+            return Some(0);
+        }
+        let channels = systems.instance(systems.node(self.id).instance).inputs.len();
+        let buffered = channels * self.plan.credits as usize;
+        (buffered > 0 && (!is_of_source || buffered < self.service.waiting.len()))
+            .then_some(buffered)
+    }
+
+    fn is_replaying(&self) -> bool {
+        self.incarnation() > 1 && !self.service.is_buffer
+    }
+
+    /// Records a frame that will never be served, if it is a write that nothing repeats.
+    pub(super) fn note_unflushed(&mut self, now: Nanos, frame: &Frame) {
+        if frame.body.tuple_channel().is_some_and(|channel| self.plan.may_lose_writes(channel))
+            && self.log.unflushed.last() != Some(&now)
+        {
+            self.log.unflushed.push(now);
+        }
+    }
+
+    /// A writer of this sink has been rolled back. The backlog of a real sink waits in the buffer of
+    /// its writer, and so is gone.
+    pub(super) fn drop_backlog(&mut self, now: Nanos, writer: InstanceId, term: Term) {
+        let plan = Rc::clone(&self.plan);
+        let systems = &plan.systems;
+        let is_sink = systems.instance(systems.node(self.id).instance).outputs.is_empty();
+        // A job that stops for a savepoint closes its sinks in good order.
+        if !is_sink || systems.instance(writer).region.is_none() || systems.rescale.is_some() {
+            return;
+        }
+        let interleaves = self.interleaves();
+        let mut backlog = std::mem::take(&mut self.service.waiting);
+        while let Some(frame) = backlog.pop() {
+            match &frame.body {
+                Body::Data { channel, stamp, .. }
+                    if systems.channel(*channel).from == writer
+                        && stamp.term < term
+                        && systems.contract(*channel).fences =>
+                {
+                    self.note_unflushed(now, &frame);
+                    self.free_dropped(now, &frame);
+                }
+                _ => self.service.waiting.push(frame, interleaves),
+            }
         }
     }
 
@@ -184,8 +248,9 @@ impl Machine {
             return false;
         };
         let cx = Cx { now, me: self.id, plan: &self.plan.systems };
-        let replays = self.incarnation() > 1 && !self.service.is_buffer;
-        !self.service.waiting.is_empty() && !replays && node.waits_behind_inputs(&cx, bytes)
+        !self.service.waiting.is_empty()
+            && !self.is_replaying()
+            && node.waits_behind_inputs(&cx, bytes)
     }
 
     /// Records that an item waits for credits, and not for the processor.

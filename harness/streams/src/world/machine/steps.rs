@@ -136,5 +136,6 @@ fn talk(link: &Link) -> &'static str {
         Link::Commit { .. } => "commit",
         Link::Resume { .. } => "resume",
         Link::Expired { .. } => "expired",
+        Link::Trigger { .. } => "trigger",
     }
 }

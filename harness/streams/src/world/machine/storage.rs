@@ -207,7 +207,7 @@ impl Machine {
         }
         // A lost save counts as durable here: the strategy may rely on the device's report.
         self.log.durable.push((now, covers));
-        if self.plan.systems.settings.transaction_timeout > 0 {
+        if self.plan.transaction_timeout().is_some() {
             self.log.saved_keys.push((now, key));
         }
         self.handle(now, Event::Saved(key), Origin::default());

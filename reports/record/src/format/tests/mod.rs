@@ -51,6 +51,8 @@ fn full() -> Vec<Record> {
     record.overhead.saved_bytes = Some(1);
     record.overhead.lag_p99_ns = Some(1);
     record.overhead.machines = Some(1);
+    record.overhead.sink_cpu_per_output_ns = Some(1);
+    record.overhead.sink_ids_bytes = Some(1);
     record.overhead.bytes_per_s = Some(1);
     record.overhead.saved_bytes_per_s = Some(1);
     record.warnings.push("a warning".into());
@@ -81,6 +83,7 @@ fn full() -> Vec<Record> {
         nuisances: Some(Default::default()),
         input_too_short: true,
         timeout_in_reach: Some(TimeoutInReach { age_ns: 1, timeout_ns: 1 }),
+        sinks: [("out".to_owned(), Default::default())].into(),
     };
     record.refused = Some(1);
     record.inputs = Some(1);
@@ -287,8 +290,15 @@ fn paths(value: &Value, path: &str, found: &mut BTreeSet<String>) {
             if is_guarantee {
                 found.insert(path.to_owned());
             }
-            let is_map =
-                ["must_reach", "options", "runs", "overhead.traffic", "setting"].contains(&path);
+            let is_map = [
+                "must_reach",
+                "options",
+                "runs",
+                "overhead.traffic",
+                "setting",
+                "conditions.sinks",
+            ]
+            .contains(&path);
             for (key, value) in fields {
                 let key = if is_map { "*" } else { key };
                 let below = match path {

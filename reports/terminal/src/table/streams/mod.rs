@@ -96,7 +96,7 @@ fn without_compared_transactions(rows: &[Row]) -> Vec<Row> {
 fn guarantee_costs(costs: &GuaranteeCosts, screen: Screen) -> String {
     let colour = screen.colour;
     let mut text = paragraph(&format!("{TITLE}:"), 0, BOLD, colour);
-    text += &write_as_matrix(&costs.table(), screen);
+    text += &write_as_matrix(&costs.narrow_table(), screen);
     text.push('\n');
     text.extend(costs.price.iter().map(|price| paragraph(price, 2, BOLD, colour)));
     text.extend(costs.notes.iter().map(|note| paragraph(note, 2, "", colour)));

@@ -9,6 +9,8 @@ use std::collections::BTreeMap;
 
 const PLAIN: &str = "reads = \"every-write\"";
 const DEDUPLICATING: &str = "reads = \"idempotent\"";
+/// The share by which the lookups of a sink may change a time, if the plain sink is to stand for it.
+const SHIFT_MAX: f64 = 0.05;
 
 /// The rows with a plain sink, if they can stand for all rows. Each of them must have one twin with
 /// a deduplicating sink, which has no duplicates and is the same in everything else.
@@ -50,7 +52,14 @@ fn differ_only_in_duplicates(report: &Report, plain: &Row, twin: &Row) -> bool {
             && cells::worst(plain, quantity) == cells::worst(twin, quantity)
     };
     let mut others = numbers::quantities().filter(|quantity| *quantity != Quantity::Duplicates);
-    others.all(reads_the_same)
+    let has_lookups = cells::mean(twin, Quantity::SinkCpu).is_some();
+    let is_shifted_by_lookups = |quantity: Quantity| {
+        let means = cells::mean(plain, quantity).zip(cells::mean(twin, quantity));
+        has_lookups
+            && quantity.unit() == Quantity::SinkCpu.unit()
+            && means.is_some_and(|(one, other)| (one - other).abs() <= one * SHIFT_MAX)
+    };
+    others.all(|quantity| reads_the_same(quantity) || is_shifted_by_lookups(quantity))
         && twin[Quantity::Duplicates].total == 0
         && plain.by_status == twin.by_status
         && plain.is_unproven() == twin.is_unproven()

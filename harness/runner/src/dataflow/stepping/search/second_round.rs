@@ -46,10 +46,12 @@ impl Search<'_> {
         let essential = instants.map(|at| self.slow_step(at, phase)).collect();
         let mut are_all_tried = self.make_new(essential, count);
         if let (Some(close), Some(phase)) = (close, phase) {
-            are_all_tried &= match self.config.cluster.sink.kind {
-                SinkKind::Append => self.delay_close(close, &run, &stages, phase, count),
-                SinkKind::Transactional => self.delay_commit(close, &run, count),
-            };
+            if self.config.has_sink(SinkKind::Append) {
+                are_all_tried &= self.delay_close(close, &run, &stages, phase, count);
+            }
+            if self.config.has_sink(SinkKind::Transactional) {
+                are_all_tried &= self.delay_commit(close, &run, count);
+            }
         }
 
         // Other instances get at most half of the steps that are left.

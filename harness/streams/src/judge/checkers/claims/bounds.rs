@@ -228,7 +228,7 @@ pub fn fanning_out(systems: &Plan) -> impl Iterator<Item = &OperatorPlan> {
 pub fn filters_behind_state(systems: &Plan) -> impl Iterator<Item = OperatorId> {
     let specs = (0..).map(OperatorId).zip(&systems.graph.operators);
     let tasks = specs.filter_map(|(id, spec)| Some((id, spec, systems.operator(id).operator()?)));
-    let filters = tasks.clone().filter(|(_, spec, _)| !spec.kind.keeps_every_tuple);
+    let filters = tasks.clone().filter(|(_, spec, _)| !spec.keeps_every_tuple());
     filters.map(|(id, ..)| id).filter(move |filter| {
         let mut stateful = tasks.clone().filter(|(.., task)| task.span() != Span::Stateless);
         systems.output_paths.is_custom() && stateful.any(|(id, ..)| leads_to(systems, id, *filter))

@@ -11,18 +11,25 @@ use crate::judge::checkers::leader::leader;
 use crate::judge::failed_checkpoints;
 use crate::judge::failovers::Failover;
 use crate::judge::impact::FaultFacts;
-use crate::plan::reach::{behind, depends_on_arrival, operators_hit, undisturbed};
+use crate::plan::reach::{
+    awaits_its_sinks, behind, depends_on_arrival, leads_to, operators_hit, undisturbed,
+    undisturbed_towards,
+};
 use crate::world::run::RunLog;
 use aftermath_core::faults::Effect;
 use aftermath_scenario::sections::Reads;
 use aftermath_systems::claim::{
     Answer, Claim, Delivery, Downstream, FaultKind, Situation, UnderRepair,
 };
+use aftermath_systems::operator::OperatorClass;
 use aftermath_systems::plan::{Dedup, OperatorRole};
 use aftermath_systems::protocol::{NodeId, OperatorId};
 
 /// Any recovery delays tuples, and so changes the order in which they arrive.
 const DELAYED: Answer = Answer::NotCovered("a downstream operator depends on input arrival times");
+const UNFLUSHED: Answer = Answer::NotCovered(
+    "the sink does not flush, and writes were waiting when their writer restarted",
+);
 
 pub fn add(case: &Comparison, excuses: &mut Excuses) {
     let systems = &case.run.plan.systems;
@@ -36,25 +43,49 @@ pub fn add(case: &Comparison, excuses: &mut Excuses) {
         if !answers.is_empty() && cuts_repeats(case, failover, &all) {
             excuses.add_scoped(Excuse::InterruptedReplay, OLD_ROWS, at, Scope::Overwritten);
         }
-        for (excuse, answer) in answers {
+        for (excuse, answer, scope) in answers {
             match (answer, &resent) {
                 (Answer::Claim(_), Some(keys)) if keys.is_empty() => {}
                 (Answer::Claim(_), Some(keys)) if keys_are_independent(systems) => {
                     excuses.add_scoped(Excuse::ResentInputs, answer, at, Scope::Keys(keys.clone()));
                 }
-                _ if excuse == Excuse::DelayedByFailover => {
-                    let changed = behind_arbitrary(systems, operators_hit(systems, failover.node));
-                    excuses.add_scoped(excuse, answer, at, Scope::Sinks(changed));
-                }
-                _ => {
-                    let scope =
-                        Scope::behind(systems, operators_hit(systems, failover.node), answer);
-                    excuses.add_scoped(excuse, answer, at, scope);
-                }
+                _ => excuses.add_scoped(excuse, answer, at, scope),
             }
         }
         repairs.add(case, failover);
     }
+    for at in case.run.nodes.iter().flat_map(|node| &node.log.unflushed) {
+        excuses.add(Excuse::Failover, UNFLUSHED, *at);
+    }
+}
+
+/// The sinks for which a claim is asked one by one. `None` stands for all, if they are alike.
+fn viewpoints(case: &Comparison, operator: OperatorId) -> Vec<Option<OperatorId>> {
+    let plan = &case.run.plan;
+    if !plan.has_unlike_sinks() {
+        return vec![None];
+    }
+    let sinks = plan.sinks.keys().copied();
+    sinks.filter(|sink| leads_to(&plan.systems, operator, *sink)).map(Some).collect()
+}
+
+/// Narrows the scope of a claim to the operators on the way to one sink.
+fn towards(case: &Comparison, mut scope: Scope, sink: Option<OperatorId>) -> Scope {
+    if let (Scope::Sinks(operators), Some(sink)) = (&mut scope, sink) {
+        operators.retain(|operator| leads_to(&case.run.plan.systems, *operator, sink));
+    }
+    scope
+}
+
+/// What an operator promises for a restart that no failure of a machine has caused, and where.
+pub(super) fn of_restart(case: &Comparison, operator: OperatorId) -> Vec<(Answer, Scope)> {
+    let systems = &case.run.plan.systems;
+    let claim = |sink| (case.claim(operator, &undisturbed_towards(systems, operator, sink)), sink);
+    let missed = misses_inputs(case.run, operator).then(|| (gap(case.run, operator), None));
+    let scoped = |(answer, sink)| {
+        (answer, towards(case, Scope::behind(systems, vec![operator], answer), sink))
+    };
+    viewpoints(case, operator).into_iter().map(claim).chain(missed).map(scoped).collect()
 }
 
 /// A region that restarts after failed checkpoints promises what it does for a lost machine.
@@ -63,10 +94,7 @@ pub fn add_failed_checkpoints(case: &Comparison, excuses: &mut Excuses) {
     let systems = &case.run.plan.systems;
     for (at, coordinator) in failed_checkpoints::rollbacks(run) {
         for operator in operators_hit(systems, coordinator) {
-            let answer = case.claim(operator, &undisturbed(systems, operator));
-            let missed = misses_inputs(run, operator).then(|| gap(run, operator));
-            for answer in [answer].into_iter().chain(missed) {
-                let scope = Scope::behind(systems, vec![operator], answer);
+            for (answer, scope) in of_restart(case, operator) {
                 excuses.add_scoped(Excuse::FailedCheckpoints, answer, at, scope);
             }
             if depends_on_arrival(systems, operator) {
@@ -88,10 +116,7 @@ pub fn allow_rollbacks(case: &Comparison, excuses: &mut Excuses) {
             let took_over = run.first_mark(*instance, "took-over", outage.start);
             let is_task = systems.operator(operator).operator().is_some();
             if is_task && took_over.is_some_and(|at| outage.contains(at)) {
-                let answer = case.claim(operator, &undisturbed(systems, operator));
-                let missed = misses_inputs(run, operator).then(|| gap(run, operator));
-                for answer in [answer].into_iter().chain(missed) {
-                    let scope = Scope::behind(systems, vec![operator], answer);
+                for (answer, scope) in of_restart(case, operator) {
                     excuses.allow(Excuse::Rollback, answer, outage.start, scope);
                 }
             }
@@ -99,14 +124,14 @@ pub fn allow_rollbacks(case: &Comparison, excuses: &mut Excuses) {
     }
 }
 
-/// What the strategies of all operators that a failover hits claim for it. `repairs`: those of the
-/// failovers before it; `all`: those of the whole run.
+/// What the strategies of all operators that a failover hits claim for it, each claim with its
+/// scope. `repairs`: those of the failovers before it; `all`: those of the whole run.
 fn answers(
     case: &Comparison,
     failover: &Failover,
     repairs: &Repairs,
     all: &Repairs,
-) -> Vec<(Excuse, Answer)> {
+) -> Vec<(Excuse, Answer, Scope)> {
     let run = case.run;
     let systems = &case.run.plan.systems;
     let fault = case.fault(failover.fault);
@@ -118,28 +143,36 @@ fn answers(
     if failover.killed && !stopped && !was_restarting && !headless(case, fault) {
         return Vec::new();
     }
-    let answer = |operator| {
+    let hit = operators_hit(systems, failover.node);
+    let answer = |operator, sink| {
         let upstream_repeats = all.upstream_repeats(case, failover, operator);
         let under_repair = UnderRepair { upstream_repeats, ..repairs.at(case, failover, operator) };
-        let situation = situation(case, failover, fault, operator, under_repair);
-        (Excuse::Failover, case.claim(operator, &situation))
+        let situation = situation(case, failover, fault, (operator, sink), under_repair);
+        let answer = case.claim(operator, &situation);
+        // What an operator that depends on time recomputes changes no other branch of its region.
+        let origins =
+            if situation.class == OperatorClass::Arbitrary { vec![operator] } else { hit.clone() };
+        (Excuse::Failover, answer, towards(case, Scope::behind(systems, origins, answer), sink))
     };
-    let hit = operators_hit(systems, failover.node);
     let missed = hit.iter().filter(|operator| misses_inputs(run, **operator));
-    let missed =
-        missed.map(|operator| (Excuse::MissedInputs, gap(run, *operator))).collect::<Vec<_>>();
-    let delayed = (Excuse::DelayedByFailover, DELAYED);
+    let missed = missed.map(|operator| {
+        let answer = gap(run, *operator);
+        (Excuse::MissedInputs, answer, Scope::behind(systems, hit.clone(), answer))
+    });
     let changed = behind_arbitrary(systems, hit.iter().copied());
+    let delayed = || (Excuse::DelayedByFailover, DELAYED, Scope::Sinks(changed.clone()));
     let feeds_other_sinks = |operator: OperatorId| {
         let mut behind = downstream(systems, [operator].into()).into_iter();
         behind.any(|id| systems.operator(id).outputs.is_empty() && !changed.contains(&id))
     };
     let of_operator = |operator| {
         let delays = !case.ignores_timed_outputs && depends_on_arrival(systems, operator);
-        let claimed = (!delays || feeds_other_sinks(operator)).then(|| answer(operator));
-        delays.then_some(delayed).into_iter().chain(claimed)
+        let is_claimed = !delays || feeds_other_sinks(operator);
+        let sinks = if is_claimed { viewpoints(case, operator) } else { Vec::new() };
+        let claimed: Vec<_> = sinks.into_iter().map(|sink| answer(operator, sink)).collect();
+        delays.then(delayed).into_iter().chain(claimed)
     };
-    hit.into_iter().flat_map(of_operator).chain(missed).collect()
+    hit.iter().copied().flat_map(of_operator).chain(missed).collect()
 }
 
 /// Repeated inputs put old rows back. If a failover cuts them short, the newest does not return.
@@ -150,7 +183,7 @@ fn cuts_repeats(case: &Comparison, failover: &Failover, all: &Repairs) -> bool {
         inputs.any(|edge| systems.edge(*edge).contract.dedup == Dedup::Off)
             && all.upstream_repeats(case, failover, operator)
     };
-    case.run.plan.reads == Reads::Upsert
+    case.run.plan.has_reader(Reads::Upsert)
         && operators_hit(systems, failover.node).into_iter().any(repeats)
 }
 
@@ -205,7 +238,7 @@ fn situation(
     case: &Comparison,
     failover: &Failover,
     fault: &FaultFacts,
-    operator: OperatorId,
+    (operator, sink): (OperatorId, Option<OperatorId>),
     under_repair: UnderRepair,
 ) -> Situation {
     let run = case.run;
@@ -241,7 +274,7 @@ fn situation(
         // A take-over without a kill proves that there was a spare.
         spare_left: !failover.killed || replicas.iter().any(alive),
         under_repair,
-        overtaken,
-        ..undisturbed(systems, operator)
+        overtaken: overtaken && !awaits_its_sinks(systems, operator),
+        ..undisturbed_towards(systems, operator, sink)
     }
 }

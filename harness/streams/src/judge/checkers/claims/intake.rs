@@ -19,7 +19,7 @@ pub fn add(case: &Comparison, excuses: &mut Excuses) {
     for (&MishapGroup { mishap, fault, operator }, times) in &plan.intake.mishaps {
         let at = plan.faults[fault].at;
         // The write of an old input may remain the last one of its row.
-        if plan.reads == Reads::Upsert && mishap != Mishap::Skipped {
+        if plan.has_reader(Reads::Upsert) && mishap != Mishap::Skipped {
             excuses.add_scoped(Excuse::RedeliveredRows, OLD_ROWS, at, Scope::Overwritten);
         }
         let (excuse, delivery) = match mishap {

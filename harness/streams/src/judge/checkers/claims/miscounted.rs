@@ -19,9 +19,7 @@ use aftermath_judge::ledger::WITNESSES_MAX;
 use aftermath_record::record::Claimed;
 use aftermath_record::record::{Checker, Witness};
 use aftermath_record::words::{amount, plural, seconds};
-use aftermath_scenario::sections::Reads;
-use aftermath_systems::claim::{Answer, Delivery, FaultKind, Value};
-use aftermath_systems::plan::Dedup;
+use aftermath_systems::claim::{Answer, Delivery, Value};
 use aftermath_systems::protocol::{Nanos, OperatorId, SemanticId};
 use std::collections::BTreeSet;
 
@@ -71,12 +69,6 @@ pub fn check(
         for bound in excuses.bounds.iter().filter(|bound| bound.excuses(direction)) {
             if left.is_empty() {
                 break;
-            }
-            if direction == Direction::Loss
-                && bound.answer == Answer::RECOMPUTES
-                && shows_whole_replay(case)
-            {
-                continue;
             }
             let last_input = bound.last_miscounted_input(case);
             left.retain(|it| {
@@ -165,24 +157,6 @@ fn remove_overwritten(case: &Comparison, bound: &Bound, missing: &mut Vec<Miscou
         !(is_of_window && rows.any(|row| may_stem_from(&[input.scheduled], row.scheduled, age_max)))
     });
     missing.len() < before
-}
-
-/// Whether readers see every output that the operators which depend on time compute again.
-///
-/// Such outputs reuse the positions of other ones. A receiver that deduplicates drops them, and after
-/// a second failure their sender may take them for delivered.
-fn shows_whole_replay(case: &Comparison) -> bool {
-    let systems = &case.run.plan.systems;
-    let mut failures = case.faults.iter().filter(|fault| fault.kind != FaultKind::Redelivery);
-    let has_one_crash = failures.next().is_some_and(|fault| fault.kind.kills())
-        && failures.next().is_none()
-        && case.failovers.len() == 1;
-    let mut timed_edges = systems.edges.iter().filter(|edge| case.is_judged_by_inputs(edge.from));
-    case.ignores_timed_outputs
-        && has_one_crash
-        && case.run.plan.reads == Reads::EveryWrite
-        && timed_edges
-            .all(|edge| edge.contract.dedup == Dedup::Off && !edge.contract.commits_positions)
 }
 
 /// Whether only an account can show that no other inputs are missing or repeated than the excuses allow.

@@ -15,6 +15,7 @@ mod intake;
 mod lost_saves;
 pub mod miscounted;
 mod redelivered;
+mod reopened;
 mod repairs;
 mod rescaling;
 mod sources;
@@ -59,6 +60,7 @@ fn collect<'a>(
     redelivered::add(case, &mut excuses);
     failover::add(case, &mut excuses);
     failover::add_failed_checkpoints(case, &mut excuses);
+    reopened::add(case, &mut excuses);
     unfenced::add(case, &mut excuses);
     rescaling::add(case, &mut excuses);
     lost_saves::add(case, &mut excuses);

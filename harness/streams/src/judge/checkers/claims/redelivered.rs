@@ -54,7 +54,7 @@ pub fn add(case: &Comparison, excuses: &mut Excuses) {
                     let scope = Scope::behind(systems, vec![id], answer);
                     excuses.add_scoped(Excuse::Redelivery, answer, hit.at, scope);
                     // An old write to a table may remain the last one of its row.
-                    if run.plan.reads == Reads::Upsert {
+                    if run.plan.has_reader(Reads::Upsert) {
                         excuses.add_scoped(
                             Excuse::RedeliveredRows,
                             OLD_ROWS,

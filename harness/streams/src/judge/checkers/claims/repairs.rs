@@ -184,8 +184,8 @@ fn saved_anew(case: &Comparison, failover: &Failover, from: Nanos) -> Nanos {
     let outputs = &systems.instance(failover.instance).outputs;
     let is_saving_receiver = |node: &NodeId| {
         let instance = systems.node(*node).instance;
-        plan.strategy(systems.instance(instance).operator).trims_follow_saves()
-            && systems.instance(instance).replicas.len() > 1
+        systems.instance(instance).replicas.len() > 1
+            && plan.strategy(systems.instance(instance).operator).trims_follow_saves()
             && systems.region_of(*node).is_none()
             && outputs.iter().any(|channel| systems.channel(*channel).to == instance)
     };

@@ -61,6 +61,8 @@ excuses! {
         "The redelivered inputs that a source does not recognise."
     LateEvents "late-events" "intake.rs"
         "The events that reach a window or a join after its watermark."
+    ReopenedWindow "reopened-window" "reopened.rs"
+        "Second results of a window that has lost its watermark in a rollback, and their effects."
     ReorderedInputs "reordered-inputs" "intake.rs"
         "The sinks behind an operator that depends on order and has no account of its inputs."
     UnfencedResend "unfenced-resend" "unfenced.rs"

@@ -10,11 +10,12 @@
 //! or delays its own commit during an outage is therefore excused too.
 
 use super::bounds::{Excuses, Scope};
+use super::failover::of_restart;
 use super::table::Excuse;
 use crate::judge::checkers::Comparison;
 use crate::judge::timeouts::{injected_delay, recovery_timeout};
 use crate::plan::PlannedPlace;
-use crate::plan::reach::{operators_hit, undisturbed};
+use crate::plan::reach::{leads_to, operators_hit, undisturbed_towards};
 use crate::world::machine::Timeout;
 use crate::world::run::RunLog;
 use aftermath_systems::claim::Situation;
@@ -29,8 +30,19 @@ pub fn add(case: &Comparison, excuses: &mut Excuses) {
             let reported = reported_at(run, sink, timeout);
             let expired = reported.is_some_and(|at| at <= known_by(case, sink, timeout));
             let lost = if expired { &timeout.lost[..] } else { &[] };
-            for operator in operators_hit(systems, sink) {
-                let situation = Situation { expired, ..undisturbed(systems, operator) };
+            let mut writers = operators_hit(systems, sink);
+            let seen_at = systems.instance(systems.node(sink).instance).operator;
+            if run.plan.has_unlike_sinks() {
+                // The rollback repeats outputs at the other sinks.
+                for (answer, scope) in writers.iter().flat_map(|it| of_restart(case, *it)) {
+                    excuses.add_scoped(Excuse::TransactionTimeout, answer, timeout.at, scope);
+                }
+                writers.retain(|operator| leads_to(systems, *operator, seen_at));
+            }
+            for operator in writers {
+                let viewpoint = run.plan.has_unlike_sinks().then_some(seen_at);
+                let situation =
+                    Situation { expired, ..undisturbed_towards(systems, operator, viewpoint) };
                 let answer = case.claim(operator, &situation);
                 let scope = Scope::Lost(lost.iter().copied().collect());
                 excuses.add_scoped(Excuse::TransactionTimeout, answer, timeout.at, scope);

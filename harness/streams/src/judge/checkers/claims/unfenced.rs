@@ -76,5 +76,5 @@ fn old_rows_may_stay(case: &Comparison) -> bool {
     let is_heard = |edge: &EdgePlan| {
         matches!(systems.operator(edge.to).role, OperatorRole::Sink) && !edge.contract.fences
     };
-    case.run.plan.reads == Reads::Upsert && systems.edges.iter().any(is_heard)
+    case.run.plan.has_reader(Reads::Upsert) && systems.edges.iter().any(is_heard)
 }

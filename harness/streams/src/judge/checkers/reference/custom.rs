@@ -153,14 +153,16 @@ fn apply(spec: &OperatorSpec, rows: Vec<(usize, &Row)>) -> Option<Vec<Row>> {
             let kept = pairs.iter().filter(|pair| passes(spec, pair));
             kept.map(|pair| pair.with(pair.value)).collect()
         }
+        "rekey" => pairs.iter().map(|pair| rekeyed(spec, pair)).collect(),
         "count" => running(&pairs, |_| 1),
         "sum" => running(&pairs, |pair| pair.value),
         "sliding-window" => sliding(&pairs, window()?),
-        "tumbling-window" => tumbling(&pairs, window()?),
-        "hopping-window" => {
-            hopping(&pairs, spec.options.duration("size")?, spec.options.duration("hop")?)
-        }
-        "session-window" => sessions(&pairs, spec.options.duration("gap")?),
+        "tumbling-window" => results(spec, tumbling(&pairs, window()?)),
+        "hopping-window" => results(
+            spec,
+            hopping(&pairs, spec.options.duration("size")?, spec.options.duration("hop")?),
+        ),
+        "session-window" => results(spec, sessions(&pairs, spec.options.duration("gap")?)),
         "join" => join(&pairs, window()?),
         _ => return None,
     })
@@ -205,73 +207,90 @@ fn sliding(pairs: &[Pair], window: Nanos) -> Vec<Row> {
     rows.collect()
 }
 
-/// A window closes with the first tuple of a later one. The last window gets the schedule
-/// `Nanos::MAX`, which stands for the end of the input.
-fn tumbling(pairs: &[Pair], window: Nanos) -> Vec<Row> {
-    let mut rows = Vec::new();
-    let mut next = 0;
-    for members in pairs.chunk_by(|a, b| a.at / window == b.at / window) {
-        next += members.len();
-        let mut totals: BTreeMap<u32, [i64; 2]> = BTreeMap::new();
-        for pair in members {
-            let [count, sum] = totals.entry(pair.key).or_default();
-            *count += 1;
-            *sum = sum.wrapping_add(pair.value);
-        }
-        let closed = pairs.get(next).map_or(Nanos::MAX, |pair| pair.at);
-        let records = totals.into_values().map(|totals| totals.map(Field::Integer));
-        rows.extend(records.map(|fields| (closed, Payload::Record(fields.into()))));
-    }
-    rows
+fn rekeyed(rekey: &OperatorSpec, pair: &Pair) -> Row {
+    let old = if rekey.options.choice("by") == "value" { pair.value } else { pair.key.into() };
+    let key = old.rem_euclid(rekey.options.number("keys") as i64) as u32;
+    Pair { key, ..*pair }.with(pair.value)
 }
 
-/// One window slides over the pairs: they enter at its end, and leave at its start.
-fn hopping(pairs: &[Pair], size: Nanos, hop: Nanos) -> Vec<Row> {
-    let mut rows = Vec::new();
-    let mut totals: BTreeMap<u32, [i64; 2]> = BTreeMap::new();
-    let mut entered = 0;
-    let mut left = 0;
-    let mut end = size % hop;
-    while let Some(oldest) = pairs.get(left) {
-        // The windows that end before the oldest pair are empty.
-        if end <= oldest.at {
-            end += ((oldest.at - end) / hop + 1) * hop;
+/// One window of one key.
+struct Window {
+    key: u32,
+    last_instant: Nanos,
+    /// The schedule of the tuple that closes it. `Nanos::MAX` stands for the end of the input.
+    closed: Nanos,
+    count: i64,
+    sum: i64,
+    max: i64,
+}
+
+impl Window {
+    /// The window of each key that has some of these `members`. The first later pair closes it.
+    fn of(
+        members: &[Pair],
+        last_instant: Nanos,
+        all: &[Pair],
+    ) -> impl Iterator<Item = Window> + use<> {
+        let next = all.partition_point(|pair| pair.at <= last_instant);
+        let closed = all.get(next).map_or(Nanos::MAX, |pair| pair.at);
+        let mut windows = BTreeMap::new();
+        for &Pair { key, value, .. } in members {
+            let empty = Window { key, last_instant, closed, count: 0, sum: 0, max: value };
+            let window = windows.entry(key).or_insert(empty);
+            window.count += 1;
+            window.sum = window.sum.wrapping_add(value);
+            window.max = window.max.max(value);
         }
-        for pair in pairs[entered..].iter().take_while(|pair| pair.at < end) {
-            let [count, sum] = totals.entry(pair.key).or_default();
-            *count += 1;
-            *sum = sum.wrapping_add(pair.value);
-            entered += 1;
-        }
-        for pair in pairs[left..].iter().take_while(|pair| pair.at + size < end) {
-            let [count, sum] = totals.entry(pair.key).or_default();
-            *count -= 1;
-            *sum = sum.wrapping_sub(pair.value);
-            left += 1;
-        }
-        totals.retain(|_, [count, _]| *count > 0);
-        let closed = pairs.get(entered).map_or(Nanos::MAX, |pair| pair.at);
-        let records = totals.values().map(|totals| totals.map(Field::Integer));
-        rows.extend(records.map(|fields| (closed, Payload::Record(fields.into()))));
-        end += hop;
+        windows.into_values()
     }
-    rows
+}
+
+fn results(spec: &OperatorSpec, windows: Vec<Window>) -> Vec<Row> {
+    let result = spec.options.choice("result");
+    let row = |Window { key, last_instant, closed, count, sum, max }| match result {
+        "count" => (last_instant, Payload::Pair { key, value: count }),
+        "sum" => (last_instant, Payload::Pair { key, value: sum }),
+        "max" => (last_instant, Payload::Pair { key, value: max }),
+        _ => (closed, Payload::Record([count, sum].map(Field::Integer).into())),
+    };
+    windows.into_iter().map(row).collect()
+}
+
+fn tumbling(pairs: &[Pair], window: Nanos) -> Vec<Window> {
+    let all = pairs.chunk_by(|a, b| a.at / window == b.at / window);
+    let last_instant = |pair: &Pair| pair.at - pair.at % window + window - 1;
+    all.flat_map(|members| Window::of(members, last_instant(&members[0]), pairs)).collect()
+}
+
+fn hopping(pairs: &[Pair], size: Nanos, hop: Nanos) -> Vec<Window> {
+    let mut windows = Vec::new();
+    let mut end = size % hop;
+    loop {
+        let from_start = &pairs[pairs.partition_point(|pair| pair.at + size < end)..];
+        let Some(oldest) = from_start.first() else { return windows };
+        if end <= oldest.at {
+            // The windows that end before the oldest pair are empty.
+            end += ((oldest.at - end) / hop + 1) * hop;
+        } else {
+            let members = &from_start[..from_start.partition_point(|pair| pair.at < end)];
+            windows.extend(Window::of(members, end - 1, pairs));
+            end += hop;
+        }
+    }
 }
 
 /// A session closes with the first tuple of any key that is more than a gap after its last one.
-fn sessions(pairs: &[Pair], gap: Nanos) -> Vec<Row> {
+fn sessions(pairs: &[Pair], gap: Nanos) -> Vec<Window> {
     let mut by_key = pairs.to_vec();
     by_key.sort_by_key(|pair| pair.key);
-    let mut rows = Vec::new();
+    let mut windows = Vec::new();
     for members in by_key.chunk_by(|a, b| a.key == b.key && b.at <= a.at + gap) {
         let end = members[members.len() - 1].at + gap;
-        let next = pairs.partition_point(|pair| pair.at <= end);
-        let closed = pairs.get(next).map_or(Nanos::MAX, |pair| pair.at);
-        let sum = members.iter().map(|pair| pair.value).fold(0, i64::wrapping_add);
-        let fields = [members.len() as i64, sum].map(Field::Integer);
-        rows.push((closed, Payload::Record(fields.into())));
+        let session = Window::of(members, end, pairs);
+        windows.extend(session.map(|window| Window { last_instant: end - 1, ..window }));
     }
-    rows
+    windows.sort_by_key(|window| window.last_instant);
+    windows
 }
 
 fn join(pairs: &[Pair], window: Nanos) -> Vec<Row> {
