@@ -292,7 +292,7 @@ impl<'a> Contents<'a> {
     /// with the window, only the last version of a result counts, and those that a reader has seen.
     fn read_chosen_windows(&mut self) {
         let journal = &self.rerun.journal;
-        let mut versions: BTreeMap<_, Vec<&Payload>> = BTreeMap::new();
+        let mut versions: BTreeMap<_, Vec<&Emission>> = BTreeMap::new();
         for &Reading { instance, stream, source } in journal.readings.iter().rev() {
             let reader = self.plan().instance(instance);
             if !self.scope.at(reader.operator).chooses_windows
@@ -302,19 +302,30 @@ impl<'a> Contents<'a> {
             }
             let Some(window) = journal.window_behind(source) else { continue };
             let path = self.paths[usize::from(stream.0)];
-            // A window that was opened again has the same id, and is no version of the first.
-            let Content::Aggregate(aggregate, _) = window.content else { continue };
-            let id = (reader.operator, path, window.semantic, aggregate);
-            let known = versions.entry(id).or_default();
-            let is_undone = !known.is_empty()
+            let known = versions.entry((reader.operator, path, window.semantic)).or_default();
+            let is_undone = known.iter().any(|later| !self.has_reopened(later, window))
                 && !self.is_used[source as usize]
                 && reader.region.is_some()
                 && reader.region == self.plan().instance(window.instance).region;
-            if !is_undone && !known.contains(&&window.payload) {
-                known.push(&window.payload);
+            let is_other = |later: &&Emission| {
+                later.payload != window.payload || self.has_reopened(later, window)
+            };
+            if !is_undone && known.iter().all(is_other) {
+                known.push(window);
                 self.add_window_at((reader.operator, path), window);
             }
         }
+    }
+
+    /// Whether a result is that of a window which was opened again after the `earlier` result. It then
+    /// has the same id and other inputs, and is no version of that result.
+    fn has_reopened(&self, later: &Emission, earlier: &Emission) -> bool {
+        let inputs = |result: &Emission| -> BTreeSet<_> {
+            let Content::Aggregate(_, newest) = result.content else { return BTreeSet::new() };
+            self.rerun.journal.chain(newest).map(|id| self.input(id).id()).collect()
+        };
+        self.plan().clocks.get(&later.instance).is_some_and(|clock| clock.blind_ns > 0)
+            && inputs(later).is_disjoint(&inputs(earlier))
     }
 
     fn add_window(&mut self, output: &Delivery, window: &Emission) {
