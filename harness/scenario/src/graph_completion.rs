@@ -1,5 +1,5 @@
-//! Adds to a custom dataflow what it needs to keep [the rules](super::graph_rules), where the
-//! scenario has left that open.
+//! Adds to a custom dataflow what it needs to keep the rules in `graph_rules`, where the scenario has
+//! left that open.
 
 use crate::graph_rules::{Error, follow};
 use crate::sections::Source;
