@@ -118,6 +118,7 @@ pub struct OperatorPlan {
     /// Modelled size of each instance's state in addition to its entries, bytes.
     pub state_bytes: u64,
     /// How its transactions behave, if it is a sink that has any.
+    #[doc(hidden)]
     pub transactions: Transactions,
     /// Whether the scenario's strategy protects the operator. Unprotected operators have no spare.
     pub protected: bool,
